@@ -3,7 +3,8 @@
  */
 import { groupBy } from "../../platform/group-by.ts";
 import type { Regenerate, Setup } from "../checks/branch-config.ts";
-import { adoptCi, type CiUse } from "./ci/adopt.ts";
+import { adoptCi, type Adoption, type CiUse } from "./ci/adopt.ts";
+import { unsetVariables } from "./ci/job-details.ts";
 import type { Ci } from "./ci/steps.ts";
 import type { Command, LeftOut } from "./ci/types.ts";
 import { inFolder, type Install, NO_TESTS } from "./ecosystems/ecosystem.ts";
@@ -56,7 +57,7 @@ const TOP_FOLDER: FoundPackage = { ecosystem: "shell", folder: "", test: NO_TEST
 /** @param verifyCmd replaces the detected checks, but not their installs */
 export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
   const packages = findPackages(project, ci.jobs);
-  const { checked, reached, leftOut } = chooseChecks(project, packages, ci);
+  const { checked, reached, leftOut, withNeeds } = chooseChecks(project, packages, ci);
   const isChecked = (found: FoundPackage) => checked.some((one) => one.found === found);
   // Any command may need the tools of the top folder, even if that has no tests.
   const isNeeded = ({ folder, ecosystem }: FoundPackage) =>
@@ -102,11 +103,11 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
       : unique(installs.flatMap(({ run, inputs }) => [...inputs ?? [], ...runtimePins(run)])),
   };
   const detected = checked.flatMap(({ found: { folder }, commands }) =>
-    commands.map(({ run, kinds }) => ({
+    commands.map(({ run, kinds }): LeftOut => ({
       source: `${folder || "."}/`,
       step: inFolder(folder, run),
       reason: '"verify" does not have this command',
-      kinds: [...kinds],
+      kinds: kinds.length > 0 ? [...kinds] : ["other"],
     }))
   );
   const settings = {
@@ -123,7 +124,11 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
     checks,
     chained: chains.map((one) => detectedCheck(one)),
     standalone: checked.map((one) => checkCommand({ ...one, installs: true })),
-    leftOut: (verify) => notReached(project, [...detected, ...leftOut], verify),
+    leftOut(verify) {
+      const missing = notReached(project, [...detected, ...leftOut], verify);
+      const added = withNeeds.filter((one) => !missing.includes(one));
+      return [...unsetVariables(added, verify), ...missing];
+    },
     warnings: given?.warnings ?? [],
   };
 }
@@ -132,7 +137,7 @@ function chooseChecks(
   project: Project,
   packages: readonly FoundPackage[],
   ci: Ci,
-): { checked: Checked[]; reached: readonly FoundPackage[]; leftOut: LeftOut[] } {
+): Pick<Adoption, "reached" | "leftOut" | "withNeeds"> & { checked: Checked[] } {
   const owners = packages[0]?.folder === "" ? packages : [TOP_FOLDER, ...packages];
   const adoption = adoptCi(project, owners, ci.jobs);
   const checked: Checked[] = [];
@@ -171,15 +176,27 @@ function chooseChecks(
     const { commands, obstacle } = commandsOf(found, use);
     if (obstacle !== null && found !== TOP_FOLDER) leaveOut(skipped, obstacle);
     unused.push(...unusedScripts(found, commands, adoption.leftOut));
-    const once = commands.filter((command) => !isRepeated(command));
+    const once = commands.flatMap(withDiffs).filter((command) => !isRepeated(command));
     if (once.length > 0) checked.push({ found, commands: once });
   }
   return {
     checked,
     reached: adoption.reached,
+    withNeeds: adoption.withNeeds,
     leftOut: [...skipped, ...ci.unread, ...adoption.leftOut, ...unused],
   };
 }
+
+const withDiffs = (command: Command): Command[] => [
+  command,
+  ...(command.diffs ?? []).map((run) => ({
+    run,
+    kinds: [],
+    env: {},
+    skippedSteps: [],
+    isOwn: false,
+  })),
+];
 
 const isUsed = ({ commands, testsNeed }: CiUse): boolean =>
   commands.some(({ isOwn }) => isOwn) || testsNeed !== null;

@@ -41,6 +41,8 @@ export const initDocument = z.object({
         command: z.optional(z.string()),
         /** Empty if the step checks nothing. `other` stands for steps that `init` cannot see. */
         kinds: z.optional(z.array(z.enum([...KINDS, "other"]))),
+        /** Set for a step of a CI job that runs tests or linters. `variables` has the names that the job sets. */
+        job: z.optional(z.object({ name: z.string(), variables: z.array(z.string()) })),
       }),
     ),
   ),

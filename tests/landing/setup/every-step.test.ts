@@ -41,3 +41,19 @@ test("preparations that are left out are listed, after the checks", async () => 
     ]],
   );
 });
+
+test("git diff --exit-code stays right behind an adopted step, and is listed otherwise", async () => {
+  const [build, diff] = ["yarn run build-pages", "git diff --exit-code"];
+  const greet = "job greet: ./greet";
+  for (
+    const [steps, ...expected] of [
+      [[build, "echo done", diff, "yarn test"], `${build} && ${diff}`, "yarn test", [greet]],
+      [[`${build} && ${diff} -- docs`], `${build} && ${diff} -- docs`, "yarn test", [greet]],
+      [[build, `cd docs && ${diff} .`], `${build} && (cd docs && ${diff} .)`, "yarn test", [greet]],
+      [["yarn test", diff, build], build, `yarn test && ${diff}`, [greet]],
+      [[build, "./generate", diff], build, "yarn test", [greet, "./generate", diff]],
+      [[build, `${diff} origin/main`], build, "yarn test", [greet, `${diff} origin/main`]],
+      [[build, `${diff} || true`], build, "yarn test", [greet, `${diff} || true`]],
+    ]
+  ) assert.deepEqual(await plan(...steps), expected, steps.join("; "));
+});

@@ -17,6 +17,8 @@ import type { Project } from "../project.ts";
 import { firstUnknown } from "../reach.ts";
 import { readCommands } from "../shell.ts";
 import { type CiCommand, ciCommands, partsOfGeneralTask } from "./commands.ts";
+import { diffFrom, isDiffCheck } from "./diffs.ts";
+import { CI_SETTING, jobDetails } from "./job-details.ts";
 import { foldersMadeBy, withoutOptionsIn } from "./made-folders.ts";
 import { type Match, recognize } from "./recognize.ts";
 import {
@@ -41,6 +43,8 @@ export interface Adoption {
   /** The packages that the commands of another one need. */
   readonly reached: readonly FoundPackage[];
   readonly leftOut: readonly LeftOut[];
+  /** Those of `leftOut` that run a package's tests with services or secrets. */
+  readonly withNeeds: readonly LeftOut[];
 }
 
 /** Commands that neither check anything nor change what a later command does. */
@@ -50,9 +54,6 @@ const HARMLESS =
 const ADJUSTS = /^(chmod|source|\.|\[) [^>|]*$/;
 const STARTS_SERVICES =
   /\b(docker|podman|compose|systemctl|service|postgres\w*|mysql|redis|mongo\w*)\b/i;
-/** Variables that only suit the CI's machines. */
-const CI_SETTING =
-  /COLOR|VERSION|RUNNER|TOOLCHAIN|CACHE|TOKEN|WRAPPER|TELEMETRY|PROXY|HOME|PATH|^(CI|HUSKY|CARGO_\w+|GIT_\w+|UV_\w+|PIP_\w+|NODE_ENV)$/i;
 
 /** A command or a task whose name says nothing, because each job fills it in. */
 const NAMED_BY_MATRIX = /^(\w+ (run |task )?)?"?\$\{\{ *matrix\./;
@@ -66,12 +67,14 @@ const REASONS = {
   variant: "it is a variant of a required command",
 } as const;
 
-interface Adopted extends Candidate, Match {
+interface Adopted extends Candidate, Match, Pick<LeftOut, "job"> {
   readonly source: string;
   readonly step: string;
   readonly isPartial: boolean;
   /** The words and variables of the step that `run` lacks. */
   readonly dropped: readonly string[];
+  /** The calls of `git diff --exit-code` that come right after it. */
+  readonly followers: CiCommand[];
 }
 
 /** What the steps of one job have led to so far. */
@@ -92,7 +95,7 @@ export function adoptCi(
   packages: readonly FoundPackage[],
   jobs: readonly CiJob[],
 ): Adoption {
-  const checking = jobs.map((job) => readJob(project, packages, job));
+  const checking = jobs.map((job) => withJobDetails(job, readJob(project, packages, job)));
   const unreadTests = checking.flatMap(({ needs, leftOut }) => needs === null ? leftOut : [])
     .filter(({ kinds, reason }) =>
       kinds.includes("tests") && (reason === REASONS.unknown || reason === REASONS.notLiteral)
@@ -103,31 +106,53 @@ export function adoptCi(
     .map((one) =>
       one.isPartial && isRunBy(one.owner, unreadTests) ? { ...one, isOwn: false } : one
     );
+  const followersOf = (one: Adopted): CiCommand[] =>
+    candidates.filter(({ owner, suite }) => owner === one.owner && suite === one.suite)
+      .flatMap(({ followers }) => followers);
   const uses = new Map(packages.map((found) => [found, {
-    commands: withoutVariants(candidates.filter(({ owner }) => owner === found)),
+    commands: withoutVariants(candidates.filter(({ owner }) => owner === found)).map((one) => ({
+      ...one,
+      diffs: [...new Set(followersOf(one).map((diff) => diffFrom(found.folder, diff)))],
+    })),
     testsNeed: checking.map(({ testsNeed }) => testsNeed.get(found)).find(Boolean) ?? null,
   }]));
   const required = candidates.filter(({ owner, run }) =>
     uses.get(owner)!.commands.some((one) => one.run === run)
   );
-  const variants = candidates.map(({ source, step, kinds }) => ({
+  const variants = candidates.map(({ source, step, kinds, job }) => ({
     source,
     step,
     reason: REASONS.variant,
     kinds: [...kinds],
+    ...(job && { job }),
   }));
   // Several jobs often run one command. It is left out only if none of them had it adopted.
   const seen = new Set(required.map(({ step }) => step));
-  const leftOut = [...checking.flatMap((job) => job.leftOut), ...variants].sort((a, b) =>
-    rank(a) - rank(b)
-  )
+  for (const { folder, text } of required.flatMap(followersOf)) seen.add(fromTop(folder, text));
+  const listed = [...checking.flatMap((job) => job.leftOut), ...variants];
+  const ofCheckingJobs = new Set(listed.filter(({ job }) => job).map(({ step }) => step));
+  const leftOut = listed.filter(({ step, job }) => job || !ofCheckingJobs.has(step))
+    .sort((a, b) => rank(a) - rank(b))
     .filter(({ step }) => !seen.has(step) && seen.add(step));
-  for (const { source, run, dropped } of required) {
+  for (const { source, run, dropped, job } of required) {
     const step = dropped.join(" ");
     if (step === "" || seen.has(step) || !seen.add(step)) continue;
-    leftOut.unshift({ source, step, reason: `it was dropped from ${run}`, kinds: ["other"] });
+    const reason = `it was dropped from ${run}`;
+    leftOut.unshift({ source, step, reason, kinds: ["other"], ...(job && { job }) });
   }
-  return { uses, reached: required.flatMap(({ reaches }) => reaches), leftOut };
+  const needs = checking.flatMap(({ testsNeed }) => [...testsNeed.values()]);
+  const withNeeds = leftOut.filter(({ reason }) => needs.includes(reason));
+  return { uses, reached: required.flatMap(({ reaches }) => reaches), leftOut, withNeeds };
+}
+
+function withJobDetails(job: CiJob, state: JobState): JobState {
+  const { adopted, leftOut } = state;
+  const details = jobDetails(job, [...adopted, ...leftOut].flatMap(({ kinds }) => [...kinds]));
+  return {
+    ...state,
+    adopted: adopted.map((one) => ({ ...one, ...details })),
+    leftOut: leftOut.map((one) => ({ ...one, ...details })),
+  };
 }
 
 /** What the owner is most likely to miss comes first. */
@@ -152,6 +177,8 @@ function readJob(
   };
   const opened = new Set<string>();
   const madeFolders: string[] = [];
+  /** The last command, if it was adopted. */
+  let previous: Adopted | undefined;
 
   /** Only the words of a test runner are chosen one by one. Any other command is taken or left whole. */
   function matchOf(command: CiCommand): Match | null {
@@ -164,6 +191,12 @@ function readJob(
   function read(step: ShellStep, command: CiCommand): void {
     const { text, words, folder } = command;
     if (HARMLESS.test(words.join(" ")) && !/[>|]/.test(text)) return;
+    if (step.optional === null && isDiffCheck(project, command)) {
+      previous?.followers.push(command);
+      // It is listed unless the command before it is required in the end.
+      return leaveOutUnknown(job, step, command);
+    }
+    previous = undefined;
     const match = matchOf(command);
     const parts = partsOfGeneralTask(project, command);
     const unknown = parts && firstUnknown(project, commandLine(words), folder);
@@ -172,7 +205,11 @@ function readJob(
       ? `it runs ${unknown.words[0]}, which init does not know`
       : typeof run === "object" && run.reason;
     if (parts === null || !reason) {
-      return match ? adopt(job, step, command, match) : leaveOutUnknown(job, step, command);
+      if (match === null) return leaveOutUnknown(job, step, command);
+      const count = job.adopted.length;
+      adopt(job, step, command, match);
+      previous = job.adopted[count];
+      return;
     }
     const whole = fromTop(folder, text);
     job.leftOut.push({ source, step: whole, reason, kinds: ["other"] });
@@ -182,6 +219,7 @@ function readJob(
 
   for (const step of steps) {
     if ("action" in step) {
+      previous = undefined;
       job.leftOut.push({
         source,
         step: step.action,
@@ -282,6 +320,7 @@ function adopt(job: JobState, step: ShellStep, command: CiCommand, match: Match)
     env,
     skippedSteps,
     dropped,
+    followers: [],
   });
   if (systemTests) {
     job.leftOut.push({

@@ -15,7 +15,8 @@ export function ciCommands(script: string, folder: string): CiCommand[] {
   const all = readCommands(script, folder).filter(({ within }) => within !== "substitution");
   if (all.some(({ within, text }) => within === "block" || /^set \+e|<</.test(text))) {
     // Only the checks within such a script are worth naming.
-    const whole = { ...all[0]!, text: `${script.trim().split("\n")[0]} …` };
+    const start = script.split("\n").find((line) => /^\s*[^#\s]/.test(line))!.trim();
+    const whole = { ...all[0]!, text: `${start} …` };
     return [...all.filter(({ text }) => kindsOfStep(text).length > 0), whole]
       .map((command) => ({ ...command, words: [], isAlone: false, isLiteral: false }));
   }

@@ -39,6 +39,8 @@ export interface LeftOut {
   readonly command?: string;
   /** Empty if it checks nothing. `other` stands for steps that `init` cannot see. */
   readonly kinds: Kind[];
+  /** Set if the step belongs to a CI job that runs tests or linters. `variables` has the names that the job sets. */
+  readonly job?: { readonly name: string; readonly variables: string[] };
 }
 
 /** A part of a package's check. */
@@ -51,6 +53,8 @@ export interface Command {
   readonly skippedSteps: readonly string[];
   /** False for a task or script that is not known to run the package's own tests. */
   readonly isOwn: boolean;
+  /** The calls of `git diff --exit-code` with which the CI follows it. */
+  readonly diffs?: readonly string[];
 }
 
 export const startsServices = (names: readonly string[]): string | null =>

@@ -1,0 +1,19 @@
+/** Recognizes the step with which a CI demands that the command before it left the tracked files alone. */
+import { posix } from "node:path";
+import { inFolder } from "../ecosystems/ecosystem.ts";
+import type { Project } from "../project.ts";
+import { resolve } from "../shell.ts";
+import type { CiCommand } from "./commands.ts";
+
+/** A comparison with another commit asks something else, so before `--` only `HEAD` and files may be named. */
+export function isDiffCheck(project: Project, { words, folder, isLiteral }: CiCommand): boolean {
+  const [program, subcommand, ...rest] = words.filter((word) => word !== "--no-pager");
+  if (!isLiteral || program !== "git" || subcommand !== "diff") return false;
+  const leading = rest.includes("--") ? rest.slice(0, rest.indexOf("--")) : rest;
+  return leading.includes("--exit-code") &&
+    leading.every((word) => /^(-|(HEAD|\.)$)/.test(word) || project.has(resolve(folder, word)));
+}
+
+/** The command as the check of the package in `packageFolder` must spell it. */
+export const diffFrom = (packageFolder: string, { folder, text }: CiCommand): string =>
+  inFolder(posix.relative(`/${packageFolder}`, `/${folder}`), text);
