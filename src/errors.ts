@@ -45,7 +45,8 @@ export interface AgentqErrorOptions {
 const ERRNO_HINTS: Readonly<Record<string, string>> = {
   ENOSPC: "The disk is full: free some space (df -h) or inodes (df -i) and run the command again.",
   EDQUOT: "The disk quota is exceeded: free some space and run the command again.",
-  EROFS: "The file system is read-only: remount it or use another directory.",
+  EROFS:
+    "The file system is read-only: remount it or use another directory. In a sandbox, use agentq's MCP tools, or ask the user to run this command or to allow writes there.",
   EACCES: "Check who owns the directory and its permissions.",
   EPERM: "Check who owns the directory and its permissions.",
   EMFILE: "Too many open files: raise the limit (ulimit -n) or run fewer commands at once.",

@@ -25,8 +25,8 @@ export const init: CommandModule = command(async ({ context, client, flags, opti
       (upgrade ? upgradeLines(document, upgrade) : [
         ...setupLines(document),
         ...trialLines(document),
-        ...nextSteps(document),
         ...handOver(document),
+        ...nextSteps(document, typeof flags.only === "string" ? flags.only : undefined),
       ]).join("\n"),
   );
   const lacksCheck = document.checkStored === false &&
@@ -66,6 +66,7 @@ function setupLines(document: InitDocument): string[] {
 
 function nextSteps(
   { files, checks, hosted, origin, hook, trial, checkStored }: InitDocument,
+  only: string | undefined,
 ): string[] {
   if (checkStored === false) return ['Your check was not stored. Edit "verify" in agentq.json.'];
   const land = hosted?.needsApproval
@@ -80,7 +81,16 @@ function nextSteps(
       } again.`,
     ];
   }
-  if (trial?.outcome === "failed") return [`Then run ${spell("init", { try: true })} again.`];
+  if (trial?.outcome === "failed") {
+    return [`Then run ${spell("init", { try: true, ...(only && { only }) })} again.`];
+  }
+  if (trial?.outcome === "passed" && trial.isPartial) {
+    return [
+      `To try every check in full, leave AGENTQ_FAILED unset and run ${
+        spell("init", { try: true })
+      }`,
+    ];
+  }
   if (trial?.outcome === "passed") return [`If the files are not on the branch yet, ${land}`];
   if (files.some(({ action }) => action !== "kept" && action !== "skipped")) {
     return checks.length > 0 && !trial
@@ -91,9 +101,7 @@ function nextSteps(
 }
 
 const handOver = ({ prompt }: InitDocument): string[] =>
-  prompt
-    ? [`The checks are a first guess. Before you land them, tell your coding agent: ${prompt}`]
-    : [];
+  prompt ? [`The checks are a first guess. To finish them, tell your coding agent: ${prompt}`] : [];
 
 function upgradeLines(
   { files }: InitDocument,

@@ -22,15 +22,17 @@ const indented = (line: string): string => `    ${line}`.trimEnd();
 
 export function trialLines({ trial, hosted }: InitDocument): string[] {
   if (trial === undefined) return [];
-  const { outcome, report, advice, steps = [] } = trial;
+  const { outcome, report, advice, steps = [], isPartial, usedCache } = trial;
   if (outcome === "unchecked") return [`The checks were not tried. ${escapeLine(report)}`];
   const failures = steps.filter((step) => step.outcome !== "passed").length;
   const room = Math.max(FAILURE_LINES.each, Math.floor(FAILURE_LINES.total / (failures || 1)));
+  const subject = isPartial ? "The selected checks" : "The checks";
   return [
     ...steps.flatMap((step) => [heading(step), ...outputLines(step, room).map(indented)]),
     outcome === "passed"
-      ? `The checks pass in a clean checkout.${hosted ? " Those of the host were not run." : ""}`
-      : "The checks fail in a clean checkout.",
+      ? `${subject} pass in a clean checkout.${hosted ? " Those of the host were not run." : ""}`
+      : `${subject} fail in a clean checkout.`,
+    ...usedCache ? ["It had the caches of an earlier run, which --clean deletes."] : [],
     ...advice.map(escapeLine),
   ];
 }

@@ -14,7 +14,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
     summary: "Set up a project: write agentq.json and instructions for agents",
     details:
       "Finds the project's packages, also in subfolders, and makes their tests required checks in agentq.json,\n" +
-      "with the type, lint and build commands that its CI runs. --json lists the steps that it left out.\n" +
+      "with the type, lint and build commands that its CI runs. It lists the steps that it left out.\n" +
       "The file also gets the method squash. Adds instructions to AGENTS.md, CLAUDE.md and GEMINI.md,\n" +
       "and a skill in .agents/skills/agentq, and in .claude/skills/agentq if the project uses Claude Code.\n" +
       "If the host protects the branch, the checks that it requires replace the detected ones.\n" +
@@ -22,6 +22,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
       "It keeps your edits and commits nothing, so you can run it again.\n" +
       "With --verify-cmd and requires 0.8, it exits 1 unless agentq.json then has that check.\n" +
       "With --hook, it exits 1 unless every worktree is protected.\n" +
+      "With --try, the checks get the test files in AGENTQ_FAILED, as in a probe.\n" +
       "Exit codes with --try: 0 passed, 1 failed, 2 error, 3 no check could run here.",
     flags: [{
       name: "verify-cmd",
@@ -38,6 +39,17 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
       kind: "boolean",
       argvOnly: true,
       description: "also run the checks in a clean checkout, and show how each one ends",
+    }, {
+      name: "only",
+      kind: "text",
+      value: "TEXT",
+      argvOnly: true,
+      description: "with --try, run only the checks whose command or name contains TEXT",
+    }, {
+      name: "clean",
+      kind: "boolean",
+      argvOnly: true,
+      description: "with --try, delete the caches and install again",
     }, {
       name: "hook",
       kind: "boolean",
@@ -57,6 +69,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
     examples: [
       "agentq init",
       "agentq init --try",
+      "agentq init --try --only lint",
       'agentq init --verify-cmd "./ci.sh"',
       "agentq init --workflow",
       "agentq init --upgrade",

@@ -1,5 +1,4 @@
 /** `init`: writes `agentq.json` and instructions for agents. It never removes what the user wrote. */
-import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
@@ -10,12 +9,12 @@ import { queueFlagsOf } from "../call/caller.ts";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { NAMESPACE } from "../chain/snapshot.ts";
-import { CONFIG_FILE, configProblem, parseBranchConfig } from "../checks/branch-config.ts";
+import { CONFIG_FILE } from "../checks/branch-config.ts";
 import { ignoredPaths } from "../checks/ignored-paths.ts";
 import { connectHost } from "../hosts/connect.ts";
 import type { HostKind } from "../hosts/host.ts";
 import { type HostedSettings, hostedSettings } from "../hosts/suggest.ts";
-import { type InitialSettings, initialSettings } from "../setup/initial-settings.ts";
+import { initialSettings } from "../setup/initial-settings.ts";
 import { readCi } from "../setup/ci/steps.ts";
 import { DETACHED_COPY_ADVICE, isDetachedCopy } from "../setup/detached-copy.ts";
 import { layoutOf } from "../setup/layout.ts";
@@ -23,7 +22,7 @@ import { inFolder } from "../setup/ecosystems/ecosystem.ts";
 import { planChecks } from "../setup/plan.ts";
 import { inWholeRun } from "../setup/probes/spelling.ts";
 import type { Project } from "../setup/project.ts";
-import { projectIn, readFile, readText } from "../setup/work-tree-project.ts";
+import { projectIn, readText } from "../setup/work-tree-project.ts";
 import {
   AGENTS_SECTION,
   approvalInstructions,
@@ -36,6 +35,7 @@ import { installPushHook } from "../setup/hook/install.ts";
 import { addToFile, fillChecks } from "../setup/saved-file.ts";
 import type { InitDocument } from "../setup/schemas.ts";
 import { hiddenInstructions, instructionFiles } from "../setup/instruction-files.ts";
+import { isUnwritableSkill, threatsToInstructions } from "../setup/instruction-delivery.ts";
 import { weakChecksIn } from "../setup/weak-checks.ts";
 import { settingsText } from "../setup/settings-text.ts";
 import {
@@ -48,6 +48,7 @@ import {
 import { type Context, createContext, repositoryOpener } from "../call/context.ts";
 import { openSession, printableRemote, stateOrNull } from "../call/session.ts";
 import { type Call, text } from "../call/options.ts";
+import { requiredChecks } from "./init/required-checks.ts";
 
 export const OPTIONS = z.object({
   verifyCmd: z.optional(text.check(z.minLength(1))),
@@ -57,6 +58,10 @@ export const OPTIONS = z.object({
   hook: z.optional(z.boolean()),
   /** Then runs the checks in a clean checkout. */
   try: z.optional(z.boolean()),
+  /** With `try`: runs only the checks whose command or name contains this text. */
+  only: z.optional(text.check(z.minLength(1))),
+  /** With `try`: first deletes the caches of earlier runs, so that the setup runs again. */
+  clean: z.optional(z.boolean()),
   /** Only previews this version's changes to the existing files. With `apply`, writes them. */
   upgrade: z.optional(z.boolean()),
   apply: z.optional(z.boolean()),
@@ -86,6 +91,11 @@ export async function run(
       },
     );
   }
+  if (!options.try && (options.only !== undefined || options.clean)) {
+    throw new AgentqError("usage", `--${options.clean ? "clean" : "only"} needs --try`, {
+      hint: "Add --try.",
+    });
+  }
   const document = options.upgrade
     ? await (await import("./init/upgrade.ts")).upgrade(context, top, options.apply === true)
     : await writeFiles(context, top, options);
@@ -111,11 +121,16 @@ export async function run(
   if (options.try) {
     const { trySetup } = await import("./init/trial.ts");
     const isIgnored = ignoredPaths(context.repository(), top);
-    document.trial = await trySetup(current, {
-      top,
-      isIgnored,
-      written: files.map(({ path }) => path),
-    }, warnings);
+    document.trial = await trySetup(
+      current,
+      {
+        top,
+        isIgnored,
+        written: files.map(({ path }) => path),
+      },
+      options,
+      warnings,
+    );
   }
   for (const warning of warnings) context.progress.warn(warning);
   await context.report(document);
@@ -171,6 +186,14 @@ async function writeFiles(
     ...workflow ? [[workflow.path, workflow.content] as const] : [],
   ];
   const files = contents.map(([path, content]) => {
+    if (isUnwritableSkill(top, path)) {
+      warnings.push(
+        `${path} was skipped: its folder is read-only here, as in some sandboxes. Ask the user to run ${
+          spell("init")
+        } outside the sandbox.`,
+      );
+      return { path, action: "skipped" as const };
+    }
     let action = addToFile(top, path, content);
     if (path === CONFIG_FILE && action === "kept" && verifyCmd !== undefined) {
       const guess = planChecks(project, ci, undefined).settingsWithProbes;
@@ -192,7 +215,15 @@ async function writeFiles(
     }
     return { path, action };
   });
-  const required = requiredChecks(context.repository(), top, settings, rules, warnings);
+  const leavesTestsOut = () => plan.leftOut([]).some(({ kinds }) => kinds.includes("tests"));
+  const required = requiredChecks(
+    context.repository(),
+    top,
+    settings,
+    rules,
+    warnings,
+    leavesTestsOut,
+  );
   if (workflow && files.at(-1)!.action === "created") {
     warnings.push(workflow.advice, ...required.checks.length > 0 ? [LOCAL_CHECKS_ADVICE] : []);
   }
@@ -213,9 +244,12 @@ async function writeFiles(
     );
   if (isPlanned) warnings.push(...plan.warnings);
   const written = projectIn(top, isIgnored);
-  for (const { problem, remedy } of [...weakChecksIn(written), ...hiddenInstructions(written)]) {
-    warnings.push(`${problem}. ${remedy}`);
-  }
+  const weaknesses = [
+    ...weakChecksIn(written),
+    ...hiddenInstructions(written),
+    ...threatsToInstructions(top, written),
+  ];
+  for (const { problem, remedy } of weaknesses) warnings.push(`${problem}. ${remedy}`);
   const checkStored = required.checks.some(isGiven);
   if (verifyCmd !== undefined && !checkStored) {
     warnings.push(
@@ -287,65 +321,5 @@ async function ensureOrigin(
       } again to create one: ${error.message}`,
     );
     return null;
-  }
-}
-
-/** The checks that the file has now. Warns if they are not what the user would expect. */
-function requiredChecks(
-  { config }: Repository,
-  top: string,
-  wanted: InitialSettings,
-  { check, needsApproval, isUnread }: HostedSettings,
-  warnings: string[],
-): Pick<InitDocument, "checks" | "hosted"> {
-  const wantedHosted = wanted.verify.find((check) => "host" in check);
-  try {
-    const { verify, hosted, method, sign, warnings: ofSettings } = parseBranchConfig(
-      readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"),
-    );
-    warnings.push(...ofSettings);
-    if (method === "squash" && !sign && config.getBoolean("commit.gpgSign")) {
-      warnings.push(
-        `You sign your commits, but a squash drops their signatures. In ${CONFIG_FILE}, set "sign": true to sign what lands, or "method": "merge" to keep your commits.`,
-      );
-    }
-    if (hosted) {
-      const checks = [...new Set([...hosted.checks, ...check?.checks ?? []])];
-      if (wantedHosted && checks.length + verify.length === 0) {
-        warnings.push(
-          "No job is required by name, and there is no local check. The host's CI must pass on each pull request, " +
-            `so without CI, nothing lands. In that case, add a test command to "verify" in ${CONFIG_FILE}, or ` +
-            'add "notExpected": ["any CI"] beside "host" to land changes unchecked.',
-        );
-      }
-      return {
-        checks: [...verify],
-        hosted: {
-          host: hosted.host,
-          checks,
-          ...(hosted.expected && { expected: [...hosted.expected] }),
-          ...(needsApproval && { needsApproval }),
-        },
-      };
-    }
-    if (wantedHosted && !isUnread) {
-      const why = check ? "The branch is protected." : "A landed pull request may stay open.";
-      warnings.push(`${why} Add ${JSON.stringify(wantedHosted)} to "verify" in ${CONFIG_FILE}.`);
-    } else if (verify.length === 0 && wanted.verify.length === 0) {
-      warnings.push(
-        `No test command was found, so changes will land unchecked. To add one, run: ${
-          spell("init", { verifyCmd: "COMMAND" })
-        }`,
-      );
-    } else if (verify.length === 0) {
-      warnings.push(
-        `${CONFIG_FILE} has no required checks. Add these settings: ${JSON.stringify(wanted)}`,
-      );
-    }
-    return { checks: [...verify] };
-  } catch (error) {
-    if (!isAgentqError(error, "pins-invalid")) throw error;
-    warnings.push(configProblem(error));
-    return { checks: [] };
   }
 }

@@ -3,6 +3,7 @@ import { isAgentqError } from "../../errors.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { ignoredPaths } from "../checks/ignored-paths.ts";
 import { examineHook, installedTarget } from "../setup/hook/examine.ts";
+import { lostInstructions, threatsToInstructions } from "../setup/instruction-delivery.ts";
 import { hiddenInstructions } from "../setup/instruction-files.ts";
 import { weakChecksIn } from "../setup/weak-checks.ts";
 import { projectIn } from "../setup/work-tree-project.ts";
@@ -22,9 +23,11 @@ export async function setupChecks(
       ...weakChecksIn(project).map(({ problem, remedy }) =>
         check("weak-check", "warn", problem, remedy)
       ),
-      ...hiddenInstructions(project).map(({ problem, remedy }) =>
-        check("instructions", "warn", problem, remedy)
-      ),
+      ...[
+        ...hiddenInstructions(project),
+        ...lostInstructions(top),
+        ...threatsToInstructions(top, project),
+      ].map(({ problem, remedy }) => check("instructions", "warn", problem, remedy)),
     ];
     const target = installedTarget(repository, top);
     if (target === null) return checks;

@@ -7,6 +7,10 @@ export const trial = z.object({
   report: z.string(),
   /** The setup and the checks, in order. A detected check that is unedited has an entry for each of its commands. */
   steps: z.optional(z.array(stepResult)),
+  /** `--only` or `AGENTQ_FAILED` narrowed the run. */
+  isPartial: z.optional(z.boolean()),
+  /** The checkout kept the installation or the caches of an earlier run. */
+  usedCache: z.optional(z.boolean()),
   /** The likely causes of a failure, with their remedies. */
   advice: z.array(z.string()),
 });

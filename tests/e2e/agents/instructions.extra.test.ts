@@ -32,6 +32,7 @@ scenario("every command in the instructions does what they say", async () => {
       COMMIT: commit,
       SECONDS: "60",
       NAME: "release",
+      TEXT: "test.sh",
     };
     const words = command.match(/"[^"]*"|\S+/g).slice(1)
       .map((word) => values[word] ?? word.replaceAll('"', ""));
@@ -49,8 +50,9 @@ scenario("every command in the instructions does what they say", async () => {
   const { origin } = await runJson(main, ["init", "--verify-cmd", "sh test.sh"]);
   const config = { ...JSON.parse(read(main, "agentq.json")), protect: ["test.sh"] };
   write(main.dir, "agentq.json", JSON.stringify(config));
-  await follow(main, "agentq init --json");
-  await follow(main, "agentq init --try");
+  await follow(main, "agentq init");
+  await follow(main, "agentq init --try --only TEXT");
+  await follow(main, "agentq init --try --clean");
   await land(main);
   await follow(main, "agentq start");
   assert.equal(read(main, /`(\S+SKILL\.md)`/.exec(AGENTS_SECTION)[1]), SKILL);

@@ -64,6 +64,29 @@ overOne("https", "with a read-only .git too, committed work is tried and lands",
   assert.equal(typeof (await runJson(agent, ["show", "0", "--log"], 0, box)).log, "string");
 });
 
+scenario("a read-only skills folder is named, and its hints lead on", async () => {
+  const { origin, agent, sandbox, pass } = setUp();
+  pass();
+  const skill = ".claude/skills/agentq/SKILL.md";
+  fs.mkdirSync(join(agent.dir, ".claude/skills"), { recursive: true });
+  const box = sandbox(join(agent.dir, ".claude/skills"));
+  const { files, warnings } = await runJson(agent, ["init"], 0, box);
+  assert.deepEqual(files.at(-1), { path: skill, action: "skipped" });
+  assert.match(warnings.join(), /read-only here.*run agentq init outside the sandbox/);
+  await runJson(agent, ["init"]);
+  await runJson(agent, ["submit", "-m", "Set up agentq"]);
+  const { checks } = await runJson(agent, ["doctor"], 0, box);
+  assert.match(checks.find(({ name }) => name === "instructions").message, /agentq is read-only/);
+
+  const other = makeAgent(origin);
+  agentCommit(other, { [skill]: "theirs\n" });
+  git(other.dir, "push", "-q", origin.dir, "main");
+  assert.match((await runJson(agent, ["sync"], 2, box)).error.hint, /In a sandbox.* ask the user/);
+  await runJson(agent, ["sync"]);
+  assert.equal(fs.readFileSync(join(agent.dir, skill), "utf8"), "theirs\n");
+  assert.equal(git(agent.dir, "status", "-s"), "");
+});
+
 scenario("a check that dies with its call is reported, and a longer wait lands", async () => {
   const { agent, sandbox, runs, pass } = setUp();
   await runJson(agent, ["submit", "--no-wait"], 0, sandbox());

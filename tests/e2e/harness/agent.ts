@@ -1,6 +1,6 @@
 /**
  * An agent: a clone, a home and a state directory of its own, and the compiled binary run with a PATH
- * that holds a shell and coreutils and no git.
+ * that holds a shell, coreutils and agentq, and no git.
  */
 import { type ChildProcess, spawn } from "node:child_process";
 import { existsSync, mkdirSync, symlinkSync } from "node:fs";
@@ -44,6 +44,10 @@ export function toolPath(): string {
     const target = ["/usr/bin/", "/bin/"].map((dir) => dir + tool).find((path) => existsSync(path));
     if (target) symlinkSync(target, join(tools, tool));
   }
+  symlinkSync(
+    resolve(process.env.AGENTQ_BIN ?? join(root, "dist", "agentq")),
+    join(tools, "agentq"),
+  );
   return tools;
 }
 

@@ -11,11 +11,14 @@ import { git, makeRepo, tempDir, write } from "../../helpers/git.ts";
 import { github } from "../../hosts/fake-github.ts";
 import { startFake } from "../../hosts/fake-host.ts";
 import { agentOf, seed } from "../../hosts/hosted-repository.ts";
-import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
+import { agentCommit, makeAgent, run, runJson, toolPath } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 
 const SKILL = ".agents/skills/agentq/SKILL.md";
+
+// init warns unless the command is installed.
+process.env.PATH += `:${toolPath()}`;
 
 async function init(files, prepare = (_repo) => {}) {
   const repo = makeRepo();
@@ -151,6 +154,7 @@ test("it lists what it left out, and does not look into ignored folders or neste
   });
   assert.deepEqual(checks, ["npm test"]);
   assert.deepEqual(leftOut, [{
+    job: { name: "a", variables: [] },
     source: ".github/workflows/ci.yml",
     step: "./test.sh",
     reason: "init cannot tell what it needs",
@@ -244,9 +248,10 @@ scenario("it says that a squash drops signatures, until the settings keep them",
   }
 });
 
-scenario("it counts what it left out, and fails on a check that it does not store", async () => {
+scenario("it lists what it left out, and fails on a check that it does not store", async () => {
   const ci =
-    "on: push\njobs:\n  a:\n    steps:\n      - run: mkdir tests\n      - run: ./lint.sh\n";
+    "on: push\njobs:\n  a:\n    env: {MODE: strict}\n    steps:\n      - run: mkdir tests\n      - run: ./lint.sh\n" +
+    "  b:\n    steps:\n      - run: ./build.sh\n      - run: ./upload\n";
   const agent = makeAgent(makeOrigin({ files: { ...node, ".github/workflows/ci.yml": ci } }));
   const { stdout } = await run(agent, ["init"]);
   assert.equal(
@@ -255,13 +260,17 @@ scenario("it counts what it left out, and fails on a check that it does not stor
   tests   npm test
   lint    left out
   types   none found
-  build   none found
+  build   left out
 Left out (add to "verify" what every lander can run):
-  lint    ./lint.sh (init cannot tell what it needs)
+  build   ./build.sh (init cannot tell what it needs)
+  From the job a in .github/workflows/ci.yml, which sets MODE:
+    lint    ./lint.sh (init cannot tell what it needs)
+    other   mkdir tests (init cannot tell what it needs)
 For 1 other step that was left out, run agentq init --json
+The checks are a first guess. To finish them, tell your coding agent: Follow "Finish the set-up" in ${SKILL}
 `,
   );
-  assert.equal((await runJson(agent, ["init"])).leftOut.length, 2);
+  assert.equal((await runJson(agent, ["init"])).leftOut.length, 4);
 
   assert.equal((await runJson(agent, ["init", "--verify-cmd", "npm test"])).checkStored, true);
   git(agent.dir, "add", "agentq.json");
@@ -274,6 +283,37 @@ For 1 other step that was left out, run agentq init --json
   await runJson(agent, ["init", "--upgrade", "--apply", "--verify-cmd", "other"], 64);
   git(agent.dir, "config", "agentq.verify-cmd", "other");
   for (const flags of [[], ["--upgrade"]]) await runJson(agent, ["init", ...flags]);
+});
+
+scenario(
+  "tests that need a service are listed once, with the variables that a check lacks",
+  async () => {
+    const job = {
+      services: { db: {} },
+      env: { DB_URL: "x", CI: "1" },
+      steps: [{ run: "npm test" }],
+    };
+    const ci = JSON.stringify({ on: "push", jobs: { a: job } });
+    const agent = makeAgent(makeOrigin({ files: { ...node, ".github/workflows/ci.yml": ci } }));
+    const { stdout, stderr } = await run(agent, ["init"]);
+    assert.match(stderr, /^warning: The tests were left out/);
+    assert.match(stdout, /which sets DB_URL, CI:\n +tests +npm test \(its CI job starts db\)\n/);
+    assert.equal(stdout.match(/npm test/g).length, 1);
+    assert.match(
+      (await run(agent, ["init", "--verify-cmd", "npm test"])).stdout,
+      /other +\$DB_URL \(the CI sets it for npm test, and no check does\)/,
+    );
+    write(agent.dir, "agentq.json", '{"verify": [{"run": "DB_URL=y npm test"}]}');
+    assert.equal((await runJson(agent, ["init"])).leftOut, undefined);
+  },
+);
+
+scenario("a command of several kinds is listed once", async () => {
+  const files = { "package.json": '{"scripts":{"test":"xo && ava && tsd"}}' };
+  assert.match(
+    (await run(makeAgent(makeOrigin({ files })), ["init"])).stdout,
+    /must pass:\n {2}tests, lint, types {2}npm test\n {2}build +none found\n/,
+  );
 });
 
 scenario("it names a test suite that it leaves out", async () => {

@@ -33,7 +33,7 @@ passed TIME  sh odd.sh
 The checks fail in a clean checkout.
 `,
   );
-  const { trial } = await runJson(agent, TRY, 1, { env });
+  const { trial } = await runJson(agent, [...TRY, "--clean"], 1, { env });
   assert.doesNotMatch(JSON.stringify(trial), /q7Zr/);
   assert.match(trial.report, /^installed\nwrong\na required check .* exited 1: echo wrong/);
 });

@@ -41,6 +41,67 @@ If the files are not on the branch yet, land them: agentq submit -m "Set up agen
   },
 );
 
+scenario("a trial keeps its installation, and can be narrowed", async () => {
+  const { agent } = await served({
+    ".gitignore": "deps\n",
+    lock: "1",
+    "a.test.sh": "",
+    "b.test.sh": "",
+  });
+  await runJson(agent, ["init", "--verify-cmd", "true"]);
+  const [install, suite] = ["mkdir -p deps; touch deps/x", "echo ran ${AGENTQ_FAILED:-all}"];
+  addSettings(agent, {
+    setup: { run: install, inputs: ["lock"] },
+    cache: ["deps"],
+    verify: [{ run: "test -e deps/x" }, { run: suite }],
+  });
+  async function tried(flags = [], env = {}) {
+    const { trial } = await runJson(agent, ["init", "--try", ...flags], 0, { env });
+    const steps = trial.steps.map(({ command, output }) => output || command);
+    return [...steps, ...["usedCache", "isPartial"].filter((field) => trial[field])];
+  }
+  const whole = ["test -e deps/x", "ran all"];
+  assert.deepEqual(await tried(), [install, ...whole]);
+  write(agent.dir, "new.test.sh", "");
+  assert.deepEqual(await tried(), [...whole, "usedCache"]);
+  assert.deepEqual(await tried(["--clean"]), [install, ...whole]);
+  write(agent.dir, "lock", "2");
+  assert.deepEqual(await tried(["--only", "echo"], { AGENTQ_FAILED: "./a.test.sh new.test.sh" }), [
+    install,
+    "ran a.test.sh new.test.sh",
+    "usedCache",
+    "isPartial",
+  ]);
+  const { stdout } = await run(agent, ["init", "--try", "--only", "deps"]);
+  assert.match(stdout, /^The selected checks pass[^]*in full.* run agentq init --try\n$/m);
+
+  const typo = await runJson(agent, ["init", "--try"], 64, { env: { AGENTQ_FAILED: "c.test.sh" } });
+  assert.match(typo.error.message, /"c\.test\.sh"/);
+  assert.match(
+    (await runJson(agent, ["init", "--try", "--only", "x y"], 64)).error.hint,
+    /deps\/x/,
+  );
+  for (const flags of [["--clean"], ["--only", "x"]]) await runJson(agent, ["init", ...flags], 64);
+
+  addSettings(agent, { verify: [{ run: "touch built" }, { run: "test -e built" }] });
+  assert.match(
+    (await run(agent, ["init", "--try", "--only", "test -e"])).stdout,
+    /skipped the earlier checks.*\nThen run agentq init --try --only 'test -e' again/,
+  );
+});
+
+scenario("a detected suite gets the files of AGENTQ_FAILED", async () => {
+  const { agent } = await served({
+    "package.json": '{"scripts":{"test":"jest"}}',
+    "a.test.js": "",
+  });
+  const bin = tempDir();
+  fs.writeFileSync(join(bin, "npm"), '#!/bin/sh\necho "$@"\n', { mode: 0o755 });
+  const env = { PATH: `${bin}:${agent.env.PATH}`, AGENTQ_FAILED: "a.test.js" };
+  const { trial } = await runJson(agent, ["init", "--try"], 0, { env });
+  assert.equal(trial.steps.at(-1).output, "test -- a.test.js");
+});
+
 scenario("it works in a shallow clone, and in the call that creates the origin", async () => {
   const { agent, newAgent } = await served(C_PROJECT);
   assert.equal((await trial(newAgent("--depth", "1"), 0)).outcome, "passed");

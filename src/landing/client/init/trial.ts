@@ -1,4 +1,4 @@
-/** `init --try`: runs every check of the work tree's `agentq.json` as a lander would, without caches and without a merge. */
+/** `init --try`: runs the checks of the work tree's `agentq.json` as a lander would, but without a merge. */
 import { join } from "node:path";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
@@ -42,18 +42,23 @@ import { copyUnpushed } from "../../setup/unpushed.ts";
 import { projectIn } from "../../setup/work-tree-project.ts";
 import { collectChanges } from "../../working-copy/changes.ts";
 import { openWorkingCopy } from "../../working-copy/state.ts";
+import { matchingChecks, namedTests } from "./trial-scope.ts";
 
 const SLOW_RUN_MS = 90_000;
 
-/** @throws `pins-invalid`, and the errors of the origin */
+/** @throws `pins-invalid`, `usage`, and the errors of the origin */
 export async function trySetup(
   context: Context,
   files: Pick<FailedTrial, "top" | "isIgnored" | "written">,
+  { only, clean = false }: {
+    readonly only?: string | undefined;
+    readonly clean?: boolean | undefined;
+  },
   warnings: string[],
 ): Promise<NonNullable<InitDocument["trial"]>> {
   const { signal, progress, isDefaultState } = context;
   const clone = context.repository();
-  const { commit, tree } = commitAside(clone, warnings);
+  const { commit, tree, paths } = commitAside(clone, warnings);
   const config = configIn(clone, tree);
   if (config.verify.length === 0) {
     const report = config.hosted
@@ -61,6 +66,7 @@ export async function trySetup(
       : "There is no check to run.";
     return { outcome: "unchecked", report, advice: [] };
   }
+  const tests = namedTests(paths);
   const session = await openSession(context, { cached: true });
   const { tip, queue } = session.snapshot;
   let { origin } = session;
@@ -73,9 +79,10 @@ export async function trySetup(
   const ticket = unqueuedTicket(commit, numberOf(queue) + 1);
   const project = projectIn(files.top, files.isIgnored);
   const plan = planChecks(project, await readCi(project));
-  const checks = listChecks(ticket, config).flatMap((check) =>
-    splitCheck(check, [...plan.checks, ...plan.chained])
-  );
+  // The parts of a check are spelled for a whole run, so they would ignore the test files.
+  const detected = tests ? [] : [...plan.checks, ...plan.chained];
+  const all = listChecks(ticket, config).flatMap((check) => splitCheck(check, detected));
+  const checks = matchingChecks(all, only);
   const { stopTimeout } = config;
   progress.line("running the checks in a clean checkout");
   const checkouts = realPath(
@@ -99,7 +106,8 @@ export async function trySetup(
       checks,
       retries: 0,
       stopTimeout,
-      fresh: true,
+      fresh: clean,
+      tests,
       keepsGoing: true,
     },
     signal,
@@ -108,14 +116,23 @@ export async function trySetup(
   if (end.kind !== "verdict") return { outcome: "unchecked", report: end.why, advice: [] };
   const { failed, report, warning } = end;
   const steps = [...end.steps ?? []];
-  if (failed === null) return { outcome: "passed", report, steps, advice: [] };
+  const scope = {
+    ...((tests || checks.length < all.length) && { isPartial: true }),
+    ...(end.usedCache && { usedCache: true }),
+  };
+  if (failed === null) return { outcome: "passed", report, steps, ...scope, advice: [] };
   if (warning) warnings.push(warning);
   if (report.includes(ONLY_RECENT)) warnings.push(ONLY_RECENT);
   const ofChecks = steps.filter(({ isSetup }) => !isSetup);
   const failures = steps.filter(({ outcome }) => outcome !== "passed")
     .map((step) => ({ ...step, detected: checks[ofChecks.indexOf(step)]?.detected }));
   const advice = explainFailure({ ...files, config, checkouts, failures });
-  return { outcome: "failed", report, steps, advice };
+  if (checks[0] !== all[0]) {
+    advice.push(
+      "--only skipped the earlier checks. If this one needs what they build, try it without --only.",
+    );
+  }
+  return { outcome: "failed", report, steps, ...scope, advice };
 }
 
 /** The commands of a check that is just as `init` detects it. Any other stays whole, since its parts may share a shell's state. */
@@ -133,7 +150,10 @@ function splitCheck(
 }
 
 /** Stores what `submit -m` would commit. No ref names the commit, and the index stays as it is. */
-function commitAside(clone: Repository, warnings: string[]): { commit: Oid; tree: Oid } {
+function commitAside(
+  clone: Repository,
+  warnings: string[],
+): { commit: Oid; tree: Oid; paths: string[] } {
   const { objects, gitDir } = clone;
   const index = readIndex(join(gitDir, "index"), objects);
   const base = expandTree(objects, headTree(clone), { known: index });
@@ -155,7 +175,8 @@ function commitAside(clone: Repository, warnings: string[]): { commit: Oid; tree
       committer: author,
       message: "Set up agentq\n",
     });
-    return { commit: objects.write("commit", content), tree };
+    const paths = changes.entries.map(({ path }) => path);
+    return { commit: objects.write("commit", content), tree, paths };
   });
 }
 

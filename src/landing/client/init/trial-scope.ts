@@ -1,0 +1,38 @@
+/** Narrows `init --try` to some checks or test files. A choice that would run nothing is an error, because it would pass. */
+import process from "node:process";
+import { AgentqError } from "../../../errors.ts";
+import { CONFIG_FILE } from "../../checks/branch-config.ts";
+import type { Check } from "../../checks/types.ts";
+import { isTracked } from "../../runs/failed-files.ts";
+import { testFileOf } from "../../runs/failure-names.ts";
+
+/** @throws `usage` */
+export function matchingChecks<T extends Check>(checks: T[], only: string | undefined): T[] {
+  if (only === undefined) return checks;
+  const matching = checks.filter(({ command, name }) =>
+    command.includes(only) || name?.includes(only)
+  );
+  if (matching.length > 0) return matching;
+  throw new AgentqError("usage", `no check in ${CONFIG_FILE} contains ${JSON.stringify(only)}`, {
+    hint: `Give --only a part of one of these: ${
+      checks.map(({ command }) => JSON.stringify(command)).join(", ")
+    }`,
+  });
+}
+
+/**
+ * The test files in `AGENTQ_FAILED`, as a probe would pass them. Undefined if it is empty.
+ * @param paths the files of the commit
+ * @throws `usage`
+ */
+export function namedTests(paths: readonly string[]): string[] | undefined {
+  return process.env.AGENTQ_FAILED?.match(/\S+/g)?.map((name) => {
+    const file = testFileOf(name);
+    if (file !== undefined && isTracked(file, paths)) return file;
+    throw new AgentqError(
+      "usage",
+      `AGENTQ_FAILED names ${JSON.stringify(name)}, which is not a test file that a probe can run`,
+      { hint: "Name files such as tests/a.test.js, or Go packages such as ./store/, or unset it." },
+    );
+  });
+}
