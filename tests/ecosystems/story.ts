@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { dirname } from "node:path";
 import { findPrograms } from "../acceptance/projects.ts";
-import { makeAgent, runJson } from "../e2e/harness/agent.ts";
+import { makeAgent, runJson, toolPath } from "../e2e/harness/agent.ts";
 import { makeOrigin } from "../e2e/harness/origin.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { commit, git, write } from "../helpers/git.ts";
@@ -22,7 +22,9 @@ interface Example {
 export function story(name: string, example: () => Example): void {
   scenario(`init checks a project with ${name}`, async () => {
     const { files, path = [], env, prepare = ":", breaks } = example();
-    const PATH = [...path, "/usr/bin", "/bin", dirname(findPrograms("node").node)].join(":");
+    const PATH = [...path, "/usr/bin", "/bin", dirname(findPrograms("node").node), toolPath()].join(
+      ":",
+    );
     const agent = makeAgent(makeOrigin({ files }), {
       env: { PATH, LANG: "C.UTF-8", AGENTQ_LEASE_TTL: "60", ...env },
     });
