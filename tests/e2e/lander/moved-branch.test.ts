@@ -17,7 +17,13 @@ test("a lander does not bring back a branch that was renamed before the first la
 test("with rebase, docs do not overtake a task that edits their file and restores it", () =>
   withWorld(async ({ ada, ben, titles }) => {
     const verify = [{ run: "true", paths: ["**", "!*.md"] }];
-    const settings = JSON.stringify({ requires: "0.12", method: "rebase", verify });
+    const settings = JSON.stringify({
+      requires: "0.12",
+      method: "rebase",
+      parallel: 8,
+      batch: 16,
+      verify,
+    });
     await ada(`echo '${settings}' > agentq.json; save Rules notes.md; git push -q`);
     await ada(`save Parser notes.md parser; echo Rules > notes.md; save Printer printer
       agentq submit --no-wait`);
