@@ -15,6 +15,15 @@ export const isAboutSecret = (text: string): boolean => ABOUT_SECRET.test(withou
 export function isContentRefusal(error: AgentqError): boolean {
   const { code, message } = error;
   if (code !== "push-refused") return isAgentqError(error, "push-too-large", "object-too-large");
-  return isAboutSecret(message) ||
-    ABOUT_SIZE.test(withoutPaths(message)) && !ABOUT_QUOTA.test(message);
+  return isAboutSecretOrSize(message);
 }
+
+const isAboutSecretOrSize = (text: string): boolean =>
+  isAboutSecret(text) || ABOUT_SIZE.test(withoutPaths(text)) && !ABOUT_QUOTA.test(text);
+
+/** GitHub's block of a private email address, and GitLab's rule about file names. */
+const ABOUT_PRIVATE = /\bGH007\b|\bwas prohibited by the pattern\b/;
+
+/** Whether a rejection objects to something that should not be in the origin at all. */
+export const isAboutUnwantedContent = (text: string): boolean =>
+  isAboutSecretOrSize(text) || ABOUT_PRIVATE.test(text);

@@ -8,6 +8,7 @@ import { type Caller, connectHost, findHost } from "../hosts/connect.ts";
 import { type BranchRules, type Host, HOST_NAMES, oneLine } from "../hosts/host.ts";
 import { assertCanPublish } from "../hosts/publisher.ts";
 import { type Check, check, failed } from "./check.ts";
+import { pushRuleChecks } from "./push-rules.ts";
 
 export interface HostCheckOptions {
   readonly branch: string;
@@ -27,9 +28,14 @@ export async function hostChecks(caller: Caller, options: HostCheckOptions): Pro
       : (await findHost(caller, "detect"))?.(branch);
     if (host === undefined) return [];
     const rules = await host.rules(signal);
-    if (config.hosted === null) return [directPushCheck(host, rules, branch)];
+    const pushRules = await pushRuleChecks(host, config, signal);
+    if (config.hosted === null) return [directPushCheck(host, rules, branch), ...pushRules];
     assertCanPublish(branch, rules);
-    return [hostedCheck(host, rules, options), await tokenCheck(host, options, signal)];
+    return [
+      hostedCheck(host, rules, options),
+      await tokenCheck(host, options, signal),
+      ...pushRules,
+    ];
   } catch (error) {
     signal.throwIfAborted();
     // Direct pushes work without the API.

@@ -20,8 +20,10 @@
  * If the origin says to try again later, that time may come between the two pushes. So the ticket behind lands through
  * `early` instead, and the rejected one stays queued until MAX_OVERTAKES tickets have gone ahead of it.
  */
+import { commandName } from "../../advice/command.ts";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError } from "../../errors.ts";
+import { isAboutUnwantedContent } from "../chain/content-refusal.ts";
 import { overtakes } from "../chain/early.ts";
 import { isRefusedForNow } from "../chain/passing-refusal.ts";
 import type { Queue } from "../chain/snapshot.ts";
@@ -72,12 +74,20 @@ export function linesToOffer(view: View, train: Train): (readonly Place[])[] {
   });
 }
 
+/** The origin objects only at the landing, but the ticket brought the content there. Empty for any other rejection. */
+function purgeHint(why: string, purge: string): string {
+  if (!isAboutUnwantedContent(why)) return "";
+  return " The ticket has already uploaded its commits, so anyone who can read the repository can fetch them. " +
+    `Once it has left the queue, remove them with: ${purge}`;
+}
+
 export function skipped(by: number, why: string, isForNow = false): AgentqError {
   return new AgentqError("push-refused", why, {
     hint: `Ticket ${by}, behind it, was let through at the same time, so the branch is open. ` +
       (isForNow
         ? "The origin calls its refusal temporary, so the same change may land if you submit it later."
-        : "Change what the origin objects to, and submit again."),
+        : "Change what the origin objects to, and submit again.") +
+      purgeHint(why, commandName("purge")),
   });
 }
 
@@ -136,7 +146,8 @@ export function stuck(queue: Queue, refusal: {
         `${
           error.details?.ruleHint ? `${error.hint} ` : ""
         }The ticket stays queued${waits}, until the origin accepts a lander's push. ${tried} ` +
-        `To try again, run ${retry}. ${removal}`,
+        `To try again, run ${retry}. ${removal}` +
+        purgeHint(error.message, spell("purge", queue.flags)),
       details: { ...error.details, refused: { ticket, count, behind } },
     },
   );

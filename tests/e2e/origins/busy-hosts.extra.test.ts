@@ -108,3 +108,24 @@ scenario('the hint lands a ticket that was given up after "try again later"', as
   await runJson(ada, ["wait"]);
   assert.ok(hasFile(origin, "big"));
 });
+
+scenario("a rejection of uploaded content names purge, and the hints remove it", async () => {
+  const { origin, ada } = await served();
+  setHook(
+    origin,
+    "pre-receive",
+    `if grep -q refs/heads/main; then
+      echo "error: GH007: Your push would publish a private email address."; exit 1
+    fi`,
+  );
+  const candidate = agentCommit(ada, { a: "text\n" }, "Add a");
+  const isUploaded = () => git(origin.dir, "rev-list", "--all").includes(candidate);
+  const { hint } = (await runJson(ada, ["submit"], 2)).error;
+  assert.ok(isUploaded());
+  await runJson(ada, /agentq (cancel \d+)/.exec(hint)[1].split(" "));
+  const preview = await run(ada, /agentq (purge.*)$/.exec(hint)[1].split(" "));
+  for (const step of /Next, run: (.*)/.exec(preview.stdout)[1].split(" && ")) {
+    await runJson(ada, step.split(" ").slice(1));
+  }
+  assert.ok(!isUploaded());
+});
