@@ -4,6 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
+import { temporaryRefusal } from "./protocol/rate-limit.ts";
 import { redact } from "./redaction.ts";
 
 /** The longest payload of one packet, according to gitprotocol-common(5). */
@@ -137,13 +138,10 @@ export async function* sideband(
     else if (band === 2) onText(body.toString("utf8"));
     else if (band === 3) {
       const words = redact(body.toString("utf8")).trim();
-      throw new AgentqError(
-        "server-error",
-        `${from} reported an error: ${JSON.stringify(words)}.`,
-        {
-          details: { remoteOutput: words },
-        },
-      );
+      const details = { remoteOutput: words };
+      const message = `${from} reported an error: ${JSON.stringify(words)}.`;
+      throw temporaryRefusal(from, [words], details) ??
+        new AgentqError("server-error", message, { details });
     } else throw new AgentqError("protocol-error", `${from} sent an unknown side band.`);
   }
 }

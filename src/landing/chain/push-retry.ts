@@ -2,6 +2,7 @@
 import { AgentqError } from "../../errors.ts";
 import { retryAfterMs } from "../../git/transport/protocol/again.ts";
 import type { Clock } from "../../platform/clock.ts";
+import { isRefusedForNow } from "./passing-refusal.ts";
 import {
   faultOf,
   isGatewayError,
@@ -25,6 +26,8 @@ export interface Retry {
   ): Promise<void>;
   /** Replaces `again` for a caller that has waited by itself and seen the ref move to `refValue`. */
   progressed(refValue: string | null): void;
+  /** Pauses after a refusal that the origin calls temporary. @throws any other error, and that one after `patience` */
+  waitOut(error: unknown, signal?: AbortSignal): Promise<void>;
 }
 
 /** How many consecutive pushes may fail while the ref does not move. */
@@ -33,6 +36,8 @@ const UNKNOWN_AFTER = 6;
 
 /** The pause after a push gets an HTTP error status, or another failure of the server. */
 const BUSY_MS = 250;
+/** The first pause after a temporary refusal. It then doubles. */
+const REFUSED_MS = 1000;
 /** The longest `Retry-After` that is honoured. */
 const MAX_RETRY_AFTER_MS = 10_000;
 
@@ -66,7 +71,14 @@ export function createRetry(
   let unknown = 0;
   let tries = 0;
   const bound = () => Math.min(1000, 5 * 2 ** Math.min(tries++, 8));
+  let refusedSince: number | null = null;
   return {
+    async waitOut(error, signal) {
+      refusedSince ??= clock.monotonic();
+      const elapsed = clock.monotonic() - refusedSince;
+      if (!isRefusedForNow(error) || elapsed >= patience) throw error;
+      await clock.sleep(Math.min(Math.max(elapsed, REFUSED_MS), patience - elapsed), signal);
+    },
     progressed(refValue) {
       last = refValue;
       locked = null;

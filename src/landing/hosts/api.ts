@@ -3,6 +3,7 @@ import * as z from "zod/mini";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { retryTransient } from "../../git/transport/protocol/again.ts";
 import { type RateLimiter, rateLimitHint } from "../../git/transport/protocol/rate-limit.ts";
+import { classifyAnswer } from "../../git/transport/protocol/temporary.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
 import { HOST_NAMES, type HostKind, oneLine, PERMISSIONS } from "./host.ts";
 import type { Reply, Request, Wire } from "./wire.ts";
@@ -150,7 +151,7 @@ function failure(kind: HostKind, { method, url }: Request, reply: Reply): Agentq
       details: { ...details, rateLimited: true, retryAfter },
     });
   }
-  if (status >= 500 || status === 408) return new AgentqError("server-error", message, { details });
+  if (classifyAnswer({ status })) return new AgentqError("server-error", message, { details });
   const needs = oneLine(headers.get("x-accepted-github-permissions") ?? PERMISSIONS[kind]);
   if (status === 403) {
     return new AgentqError("forbidden", message, { details, hint: `The token needs ${needs}.` });
@@ -173,5 +174,6 @@ function pauseOf({ status, headers }: Reply, said: string): number | null {
   if (headers.get("x-ratelimit-remaining") === "0") {
     return until(Number(headers.get("x-ratelimit-reset")) * 1000);
   }
-  return status === 429 || /rate limit/i.test(said) ? 60 : null;
+  const isLimited = classifyAnswer({ status, output: said })?.kind === "rate-limit";
+  return isLimited ? 60 : null;
 }

@@ -104,13 +104,13 @@ export async function enqueue(
       objects: others.map(({ objects }) => objects).reduce(eitherOf, options.objects),
       remoteHas: [snapshot.tip, snapshot.queueHead].filter((oid) => oid !== null),
       ...(signal && { signal }),
-    }).catch((error) => {
+    }).catch(async (error) => {
       // The ticket must not depend on other submissions or on the lock's ref, so it is pushed again without them.
       if (others.length > 0 && !signal?.aborted) {
         listOthers = undefined;
         if (!isRefusedForGood(error)) options.onUnknown?.();
       } else if (lock && isAgentqError(error, "push-refused")) reservation = undefined;
-      else throw error;
+      else await retry.waitOut(error, signal);
       return { status: "lost", isRetry: true } as const;
     });
     if (pushed.status === "won") return entries[0]!;

@@ -7,6 +7,7 @@
 import { isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
+import { isRefusedForNow } from "../chain/passing-refusal.ts";
 import { foundAfterStop, isRefusedForGood } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import type { Draft } from "../outbox/request.ts";
@@ -24,7 +25,7 @@ export interface PushOptions extends Omit<EnqueueOptions, "onUnknown" | "others"
 /** Reads the refs, and makes the push's opening request meanwhile, so that the push can follow at once. */
 async function readForPush(queue: Queue, signal?: AbortSignal): Promise<Snapshot> {
   const opening = queue.origin.login?.(signal).catch((error) => {
-    if (!isAgentqError(error) || !error.retryable) throw error;
+    if (!isAgentqError(error) || !error.retryable && !isRefusedForNow(error)) throw error;
   });
   const [snapshot] = await Promise.all([readSnapshot(queue, signal), opening]);
   return snapshot;

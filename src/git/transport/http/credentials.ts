@@ -42,6 +42,8 @@ export interface CredentialContext extends ProgramContext {
   readonly config: GitConfig;
   /** Collects, for messages, which programs are missing or have failed. */
   readonly problems: string[];
+  /** An askpass program prompts, so it is left out where no credential is needed. */
+  readonly skipsAskpass?: boolean;
 }
 
 /** The source of the credential that goes before an Authorization in `http.extraHeader`, such as a CI job's token. */
@@ -128,7 +130,7 @@ export async function* storedCredentials(
       helped: false,
     };
   }
-  const asked = await fromAskpass(url, place, context);
+  const asked = context.skipsAskpass ? null : await fromAskpass(url, place, context);
   if (asked) yield { ...asked, source: "the askpass program", helped: true };
 }
 

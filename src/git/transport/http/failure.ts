@@ -1,6 +1,7 @@
 /** Turns unexpected HTTP responses into typed errors. `name` is the server's name in messages. */
 import { AgentqError } from "../../../errors.ts";
 import { rateLimitHint } from "../protocol/rate-limit.ts";
+import { classifyAnswer, TRY_LATER_HINT } from "../protocol/temporary.ts";
 import { redact } from "../redaction.ts";
 import type { HttpResponse } from "./client.ts";
 
@@ -105,14 +106,27 @@ export async function failureOf(
   const { status } = response;
   const words = await drain(response);
   const retryAfter = pauseOf(response.headers.get("retry-after"));
+  const temporary = classifyAnswer({ status, retryAfter, output: words });
+  const isLimited = temporary?.kind === "rate-limit";
   const details = {
     status,
     ...(words === "" ? {} : { remoteOutput: words }),
     ...(retryAfter === null ? {} : { retryAfter }),
   };
   const said = words === "" ? "" : `\n${words}`;
+  if (status === 403 && isLimited) {
+    // With a Retry-After, it keeps the code that any other 403 has.
+    const code = retryAfter ? "forbidden" : "server-error";
+    return new AgentqError(code, `${name} refuses ${what} for now (HTTP 403, rate limit).${said}`, {
+      hint: rateLimitHint(retryAfter),
+      details: { ...details, rateLimited: true },
+    });
+  }
   if (status === 403) {
-    return new AgentqError("forbidden", `${name} forbids ${what} (HTTP 403).${said}`, { details });
+    return new AgentqError("forbidden", `${name} forbids ${what} (HTTP 403).${said}`, {
+      details,
+      ...(temporary?.kind === "later" && { hint: TRY_LATER_HINT }),
+    });
   }
   if (status === 404 || status === 410) {
     return new AgentqError(
@@ -141,10 +155,10 @@ export async function failureOf(
       hint: "Set http.postBuffer above the size of the push, so that it is sent in one piece.",
     });
   }
-  const retryable = status >= 500 || status === 429 || status === 408;
-  return new AgentqError("server-error", `${name} answered ${what} with HTTP ${status}.${said}`, {
+  const answer = status === 429 ? "HTTP 429 (rate limit)" : `HTTP ${status}`;
+  return new AgentqError("server-error", `${name} answered ${what} with ${answer}.${said}`, {
     details,
-    retryable,
+    retryable: classifyAnswer({ status }) !== null,
     ...(status === 429 && { hint: rateLimitHint(retryAfter) }),
     ...(status === 400 && { hint: BAD_REQUEST }),
     ...(status >= 300 && status < 400 && { hint: MOVED }),

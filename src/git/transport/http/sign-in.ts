@@ -54,7 +54,7 @@ export interface SignIn {
 const MAX_CREDENTIALS = 8;
 const EXTRA_HEADER = "http.extraHeader";
 
-const isAuthorization = ([name]: Header): boolean => /^authorization$/i.test(name);
+export const isAuthorization = ([name]: Header): boolean => /^authorization$/i.test(name);
 
 /** @param home the repository before any redirect. Only its server gets the configured secrets. */
 export function createSignIn(home: URL, options: ConnectOptions): SignIn {

@@ -16,10 +16,12 @@ import type { Login } from "../../types.ts";
 import { createHttpClient, type HttpResponse } from "./client.ts";
 import { type ConnectOptions, connector } from "./connect.ts";
 import { drain, expectType, failureOf } from "./failure.ts";
+import { createOptionalLogin } from "./optional-login.ts";
 import { redirected } from "./redirect.ts";
 import { hasControl, type HttpRequest } from "./send.ts";
 import { checkHttpSettings, httpSettings, lowSpeed, redirectMode } from "./settings.ts";
-import { createSignIn, type Header } from "./sign-in.ts";
+import { unlessShed } from "./shed.ts";
+import { createSignIn, type Header, isAuthorization } from "./sign-in.ts";
 
 export type Service = "git-upload-pack" | "git-receive-pack";
 
@@ -72,6 +74,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
     throw new AgentqError("config-invalid", "GIT_HTTP_USER_AGENT has a control character in it.");
   }
   const signIn = createSignIn(base, options);
+  let optionalLogin = createOptionalLogin(base, options);
   const first = base;
   const name = () => redactUrl(base.href);
 
@@ -85,17 +88,22 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
       "Accept-Encoding",
       "deflate, gzip",
     ], ...request.headers];
-    const send = (added: readonly Header[]): Promise<HttpResponse> =>
-      options.limiter.run(
-        async () => {
-          const answer = await client.request({ ...request, headers: overridden(own, added) });
-          const isFailure = answer.status >= 400 && answer.status !== 401;
-          if (isFailure) throw await failureOf(answer, name(), ASKED[service]);
-          return answer;
-        },
-        request.signal,
-        rules,
-      );
+    async function exchange(added: readonly Header[]): Promise<HttpResponse> {
+      const answer = await client.request({ ...request, headers: overridden(own, added) });
+      const isFailure = answer.status >= 400 && answer.status !== 401;
+      if (isFailure) throw await failureOf(answer, name(), ASKED[service]);
+      return await unlessShed(answer, name());
+    }
+    // Another request may be redirected while this one waits.
+    const withLogin = optionalLogin;
+    function send(added: readonly Header[]): Promise<HttpResponse> {
+      const isAnonymousRead = service === "git-upload-pack" && !added.some(isAuthorization);
+      const attempt = (): Promise<HttpResponse> =>
+        isAnonymousRead
+          ? withLogin((login) => exchange([...login, ...added]), request.signal)
+          : exchange(added);
+      return options.limiter.run(attempt, request.signal, rules);
+    }
     return signIn.request(send, request.signal);
   }
 
@@ -105,6 +113,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
     const mode = followRedirects();
     const next = redirected(response, { base, requested, suffix, mode, name: name() });
     signIn.redirect(next);
+    optionalLogin = createOptionalLogin(next, options);
     base = next;
   }
 

@@ -8,6 +8,7 @@ import { isOid } from "../../objects/oid.ts";
 import { cutOff, type PktReader, pktText } from "../pkt-line.ts";
 import type { ObjectFormat, Oid, RefSnapshot } from "../../types.ts";
 import { formatNamed, isZeroOid, SHA1 } from "../../objects/object-format.ts";
+import { temporaryRefusal } from "./rate-limit.ts";
 
 export type Advertisement =
   | { readonly version: 2; readonly capabilities: ReadonlyMap<string, string> }
@@ -143,10 +144,12 @@ export function formatCapability(capabilities: ReadonlyMap<string, string>): str
 /** The error for a server's `ERR` packet. */
 export function errPacketError(from: string, text: string): AgentqError {
   const words = redact(text).replace(/^ERR /, "").trim();
-  return new AgentqError("server-error", `${from} says: ${JSON.stringify(words.slice(0, 1000))}.`, {
-    details: { remoteOutput: words },
-    retryable: false,
-  });
+  const temporary = temporaryRefusal(from, [words], { remoteOutput: words });
+  return temporary ??
+    new AgentqError("server-error", `${from} says: ${JSON.stringify(words.slice(0, 1000))}.`, {
+      details: { remoteOutput: words },
+      retryable: false,
+    });
 }
 
 export function broken(from: string, what: string): AgentqError {

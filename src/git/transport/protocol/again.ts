@@ -21,6 +21,10 @@ export function retryAfterMs(error: unknown): number | null {
   return typeof seconds === "number" ? seconds * 1000 : null;
 }
 
+/** Whether the host gave up the request with a message that it is busy or failing. That says nothing about the request. */
+export const isTemporaryMessage = ({ details }: AgentqError): boolean =>
+  details?.rateLimited === true || details?.hostFailed === true;
+
 /** Whether the same read may succeed shortly. */
 export function isTransient(error: unknown): error is AgentqError {
   if (!(error instanceof AgentqError && error.retryable)) return false;
@@ -28,7 +32,7 @@ export function isTransient(error: unknown): error is AgentqError {
     case "protocol-error":
       return true;
     case "server-error":
-      return error.details?.status !== undefined || error.details?.hostFailed === true;
+      return error.details?.status !== undefined || isTemporaryMessage(error);
     case "origin-unreachable":
       return CUT.has(String(error.details?.errno));
     default:

@@ -19,6 +19,7 @@ import {
   type Scope,
   type UploadWire,
 } from "./upload-wire.ts";
+import { isTemporaryMessage } from "./again.ts";
 
 /** A commit whose parent `absent` is missing on the server. */
 export interface Gap {
@@ -30,7 +31,8 @@ export interface Gap {
 const known = new WeakMap<UploadWire, readonly Gap[]>();
 
 const mayBeGap = (error: unknown) =>
-  isAgentqError(error, "origin-unreachable", "protocol-error", "server-error");
+  isAgentqError(error, "origin-unreachable", "protocol-error", "server-error") &&
+  !isTemporaryMessage(error);
 
 /** Runs a fetch of `scope`, and retries once if it failed because of a new gap. Other failures are rethrown. */
 export async function aroundGaps<T>(

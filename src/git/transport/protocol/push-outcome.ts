@@ -6,7 +6,7 @@
  *                      │              all hold our new values ─────▶ won (the push was repeated)
  *                      └── all unchanged, even after a pause ──────▶ refused,
  *                             unless the server's text mentions a lock: `ref-locked`, which is retried
- *                             or a failure of the host itself (server-failure.ts): unknown
+ *                             or a failure or a rate limit of the host (temporary.ts): unknown
  *   no report, the whole request was sent ───────────────────────▶ unknown
  *      with a final status (401, 403, 413 …) ─▶ read the refs ── as above, but moved: unknown
  *   no report, the end of the pack was never sent ────────────────▶ an error: nothing happened
@@ -22,8 +22,8 @@ import { systemClock } from "../../../platform/clock.ts";
 import type { Oid, PushOutcome, RefSnapshot, RefUpdate } from "../../types.ts";
 import { contentionOf } from "./contention.ts";
 import type { PushReport } from "./receive-pack.ts";
-import { serverFailure } from "./server-failure.ts";
-import { isRateLimit } from "./rate-limit.ts";
+import { isRateLimit, temporaryError } from "./rate-limit.ts";
+import { classifyAnswer } from "./temporary.ts";
 
 /** The part of a `PushWire` that is needed after the push. */
 interface Wire {
@@ -124,9 +124,17 @@ export async function refusedOrLost(
     };
   }
   const remoteOutput = report.remoteOutput();
-  const fault = serverFailure(report);
-  if (fault) {
-    const message = `${wire.name} could not update its refs: ${fault}`;
+  const temporary = classifyAnswer({
+    messages: [report.unpack],
+    reasons: report.refused.map(({ reason }) => reason),
+    output: remoteOutput,
+  });
+  if (temporary?.kind === "rate-limit") {
+    const cause = temporaryError(wire.name, temporary, { remoteOutput });
+    return { status: "unknown", message: cause.message, cause };
+  }
+  if (temporary?.kind === "failure") {
+    const message = `${wire.name} could not update its refs: ${temporary.words}`;
     return { status: "unknown", message, cause: new AgentqError("server-error", message) };
   }
   const contention = report.unpack === "ok"

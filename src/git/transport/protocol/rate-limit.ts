@@ -11,6 +11,7 @@
 import { AgentqError } from "../../../errors.ts";
 import { type Clock, systemClock, throwIfAborted } from "../../../platform/clock.ts";
 import { MAX_PAUSE, retryAfterMs } from "./again.ts";
+import { classifyAnswer, type Temporary } from "./temporary.ts";
 
 /** How long a command waits for an origin that limits its rate. */
 export interface RateLimitOptions {
@@ -132,20 +133,29 @@ export function rateLimitHint(seconds: number | null = null): string {
   return `The server is limiting requests. Try again ${when}. With submit or wait, a longer --wait-timeout waits for it.`;
 }
 
-/** ssh and git:// have no status codes, so the server's text decides. */
-const TEMPORARY =
-  /too many (requests|times|connections|concurrent)|rate[ -]limit(ed| exceeded| reached)|try again later|temporarily unavailable|due to load/i;
-
-/** Returns a retryable error if one of the server's `lines` says that its refusal is temporary. */
+/** Returns a retryable error if one of the host's own `lines` says that its refusal is temporary. */
 export function temporaryRefusal(
   name: string,
   lines: readonly string[],
   details: Record<string, unknown>,
 ): AgentqError | null {
-  // Git quotes the repository's path, which may contain any words.
-  const reason = lines.find((line) => TEMPORARY.test(line.replace(/(?<!\w)'.*'/, "")));
-  if (reason === undefined) return null;
-  const message = `${name} refused the request for now: ${JSON.stringify(reason.slice(0, 300))}.`;
+  const temporary = classifyAnswer({ messages: lines });
+  return temporary && temporaryError(name, temporary, details);
+}
+
+/** The retryable error for a rate limit or a failure that came without an HTTP status. */
+export function temporaryError(
+  name: string,
+  { kind, words }: Temporary,
+  details: Record<string, unknown>,
+): AgentqError {
+  const said = JSON.stringify(words.slice(0, 300));
+  if (kind !== "rate-limit") {
+    return new AgentqError("server-error", `${name} failed: ${said}.`, {
+      details: { ...details, hostFailed: true },
+    });
+  }
+  const message = `${name} refused the request for now (rate limit): ${said}.`;
   return new AgentqError("server-error", message, {
     hint: rateLimitHint(),
     details: { ...details, rateLimited: true },

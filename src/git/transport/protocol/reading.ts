@@ -27,6 +27,7 @@ import {
   type UploadWire,
   usableFilter,
 } from "./upload-wire.ts";
+import { isTemporaryMessage } from "./again.ts";
 
 export interface ReadingOptions {
   /** Commits whose whole history the clone has. */
@@ -129,7 +130,8 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     } catch (error) {
       // The prefetch was too large, broken or refused, so retry without it.
       if (generations > 1 && isAgentqError(error, "server-error", "protocol-error")) {
-        if (error.details?.status === undefined) return await readSome(oids, 1, found, signal);
+        const isAboutRequest = error.details?.status === undefined && !isTemporaryMessage(error);
+        if (isAboutRequest) return await readSome(oids, 1, found, signal);
       }
       if (refusalIn(error) === null) throw error;
       if (oids.length === 1) return;

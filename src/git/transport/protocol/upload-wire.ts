@@ -18,6 +18,7 @@ import {
   readFetch,
   readNegotiation,
 } from "./upload-pack.ts";
+import { isTemporaryMessage } from "./again.ts";
 
 /** The kind of a request to git-upload-pack. Only some may follow others on one connection. */
 export type Asking = "list" | "commits" | "objects" | "shallow";
@@ -112,7 +113,8 @@ export function under(
 
 /** Returns `error` if the server refused to send a pack (it lacks the object or will not serve it), otherwise null. */
 export function refusalIn(error: unknown): AgentqError | null {
-  return isAgentqError(error, "server-error") && error.details?.status === undefined ? error : null;
+  if (!isAgentqError(error, "server-error") || isTemporaryMessage(error)) return null;
+  return error.details?.status === undefined ? error : null;
 }
 
 /** Which of `haves` the server has, or null if it does not support negotiation. */

@@ -6,8 +6,7 @@
  *   else  the command: git-upload-pack found no repository, access was denied, or the host's backend failed
  */
 import { AgentqError } from "../../../errors.ts";
-import { temporaryRefusal } from "../protocol/rate-limit.ts";
-import { failureLine } from "../protocol/server-failure.ts";
+import { isRateLimit, temporaryRefusal } from "../protocol/rate-limit.ts";
 
 export interface SshEnd {
   /** The exit status of ssh, or null if a signal ended it. */
@@ -48,7 +47,7 @@ export function sshFault(end: SshEnd): AgentqError {
   // OpenSSH's own messages describe local faults too ("Resource temporarily unavailable").
   const last = exit === 255 && /^ssh\b/.test(words) ? [] : [words];
   const temporary = temporaryRefusal(name, [...marked, ...last], details);
-  if (temporary !== null) return temporary;
+  if (isRateLimit(temporary)) return temporary;
   if (exit === 255) return connectionFault(end, details);
   if (exit === 127 || exit === 126) {
     const program = end.command.replace(/^env \S+ /, "").split(" ")[0]!;
@@ -61,12 +60,7 @@ export function sshFault(end: SshEnd): AgentqError {
       details,
     });
   }
-  const failure = failureLine([...marked, ...last].join("\n"));
-  if (failure !== null) {
-    return new AgentqError("server-error", `${name} failed: ${JSON.stringify(failure)}.`, {
-      details: { ...details, hostFailed: true },
-    });
-  }
+  if (temporary !== null) return temporary;
   return new AgentqError("origin-not-found", `${name} did not provide the repository${said}.`, {
     ...(end.command.includes("receive-pack") &&
       {

@@ -5,7 +5,8 @@ import { abortReason, throwIfAborted } from "../../../platform/clock.ts";
 import type { Pipe } from "../pipe.ts";
 import { FLUSH, type Packet, type PktReader, pktReader } from "../pkt-line.ts";
 import { type Advertisement, readAdvertisement } from "../protocol/advertisement.ts";
-import { type RateLimiter, temporaryRefusal } from "../protocol/rate-limit.ts";
+import { isTemporaryMessage } from "../protocol/again.ts";
+import type { RateLimiter } from "../protocol/rate-limit.ts";
 import type { Asking } from "../protocol/upload-wire.ts";
 import {
   type Channel,
@@ -126,15 +127,10 @@ function advertisementError(
   service: Service,
   channel: Channel,
 ): unknown {
-  if (
-    isAgentqError(error, "server-error") && !error.details?.rateLimited &&
-    !error.details?.hostFailed
-  ) {
+  if (isAgentqError(error, "server-error") && !isTemporaryMessage(error)) {
     const remoteOutput = String(error.details?.remoteOutput ?? "");
     const said = JSON.stringify(remoteOutput.slice(0, 1000));
     const details = { remoteOutput };
-    const temporary = temporaryRefusal(dial.name, [remoteOutput.trim()], details);
-    if (temporary !== null) return temporary;
     return service === "git-upload-pack"
       ? new AgentqError(
         "origin-not-found",

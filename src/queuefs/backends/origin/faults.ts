@@ -1,6 +1,12 @@
 /** Translates an origin's failures into the errors of a backend. Workers wait out those that are retryable. */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { isRateLimit } from "../../../git/transport/protocol/rate-limit.ts";
 import { mayBeAcceptedLater } from "../../../git/transport/protocol/retrying-origin.ts";
+import {
+  classifyAnswer,
+  saysTryLater,
+  TRY_LATER_HINT,
+} from "../../../git/transport/protocol/temporary.ts";
 import type { Origin, PushOutcome } from "../../../git/types.ts";
 import { USE_REDIS } from "./limits.ts";
 
@@ -12,7 +18,7 @@ export function asBackendError(error: unknown, hasAnswered: boolean): unknown {
     ["origin-unreachable", "origin-timeout", "server-error"].includes(code);
   // A disk is unmounted, or a host shows its maintenance page.
   const hasVanished = hasAnswered && ["origin-not-found", "protocol-error"].includes(code);
-  if (!isDown && !hasVanished) return error;
+  if (!isDown && !hasVanished && !isRateLimit(error) && !saysTryLater(error)) return error;
   return new AgentqError("backend-unreachable", message, { cause: error, hint, details });
 }
 
@@ -21,7 +27,12 @@ export function refusedPush(
   ref: string,
   outcome: Extract<PushOutcome, { status: "refused" }>,
 ): AgentqError {
-  const message = `${url} refused a push to ${ref}: ${outcome.message}`;
+  const output = outcome.remoteOutput.trim();
+  const said = outcome.message.includes(output) ? "" : `\n${output}`;
+  const message = `${url} refused a push to ${ref}: ${outcome.message}${said}`;
+  if (classifyAnswer({ output })?.kind === "later") {
+    return new AgentqError("backend-error", message, { hint: TRY_LATER_HINT, retryable: true });
+  }
   if (kind !== "file" && mayBeAcceptedLater(outcome)) {
     const hint = "Check the origin's status and its free disk space, then try again.";
     return new AgentqError("backend-error", message, { hint, retryable: true });
