@@ -29,6 +29,7 @@ const PACKAGES: Readonly<Record<string, readonly [provides: string, use: RegExp]
   "qemu-user-static": ["qemu-aarch64-static", /qemu-aarch64/],
   "redis-server": ["redis-server", /redis-server/],
   "redis-tools": ["redis-cli", /redis-cli/],
+  "shellcheck": ["shellcheck", /\bshellcheck\b/],
   "socat": ["socat", /claude-code/],
   // Without it, apt would install systemd for fcgiwrap.
   "spawn-fcgi": ["spawn-fcgi", /\bfcgiwrap\b/],

@@ -7,7 +7,9 @@ import { needs } from "../../helpers/groups.ts";
 
 const root = resolve(import.meta.dirname, "../../..");
 const SYSTEM = ["/usr", "/bin", "/sbin", "/lib", "/lib64", "/etc/alternatives", "/etc/ld.so.cache"];
-const PROJECT = ["docs", "node_modules", "src", "tests"].map((folder) => join(root, folder));
+const PROJECT = ["docs", "examples", "node_modules", "src", "tests"].map((name) =>
+  join(root, name)
+);
 const ETC = {
   passwd: "agent:x:1000:1000::/home/agent:/bin/bash\n",
   group: "agent:x:1000:\n",

@@ -1,0 +1,51 @@
+/** Calls examples/stop-hook, which needs jq, as an agent program does. programs.extra.test.ts has the real programs. */
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { scenario } from "../harness/scenario.ts";
+import { makeProject } from "./project.ts";
+
+async function stop(user, { session = "one", cwd = user.dir, seconds = 60 } = {}) {
+  const event = JSON.stringify({ session_id: session, cwd });
+  const output = await user(`cd /; echo '${event}' | STOP_HOOK_SECONDS=${seconds} stop-hook.sh`);
+  return output ? JSON.parse(output) : {};
+}
+
+const assertWarns = (answer) => assert.deepEqual(Object.keys(answer), ["systemMessage"]);
+
+scenario("the same complaint is made three times in a session, also across repairs", async () => {
+  const { ada } = makeProject();
+  await ada("touch broken; agentq submit -m Build --no-wait");
+  const { reason } = await stop(ada);
+  assert.match(reason, /The build is broken/);
+  await ada(`${/^Next, run (.*)/m.exec(reason)[1]}; echo 2 > broken; agentq submit --no-wait`);
+  assert.equal((await stop(ada)).decision, "block");
+  assert.equal((await stop(ada)).decision, "block");
+  assert.equal((await stop(ada, { session: "two" })).decision, "block");
+  assertWarns(await stop(ada));
+  // The session's next turn begins afresh.
+  await ada(/^To give it up instead, run (.*)/m.exec((await stop(ada)).reason)[1]);
+  assert.deepEqual(await stop(ada), {});
+});
+
+scenario("a queued task sends the agent back, but an outage or an approval does not", async () => {
+  const { origin, ada, bot } = makeProject({ settings: { review: ["/risky"] } });
+  await ada("agentq pause; touch risky; agentq submit -m Risky --no-wait");
+  fs.renameSync(origin, `${origin}.away`);
+  assertWarns(await stop(ada));
+  fs.renameSync(`${origin}.away`, origin);
+  assert.equal((await stop(ada, { seconds: 1 })).decision, "block");
+  await ada("agentq resume; agentq land");
+  assertWarns(await stop(ada, { seconds: 1 }));
+  await bot("agentq cancel 0 --reason 'Keep the old column'");
+  assert.match((await stop(ada)).reason, /Keep the old column/);
+});
+
+scenario("nothing that the hook lacks traps the agent", async () => {
+  const { ada } = makeProject();
+  assert.deepEqual(await stop(ada, { cwd: ada.home }), {});
+  assert.equal(await ada("echo nonsense | stop-hook.sh"), "");
+  await ada("touch edit; mkdir -p ~/.local/state; touch ~/.local/state/agentq-stop-hook");
+  assertWarns(await stop(ada));
+  await ada("rm ~/bin/agentq");
+  assertWarns(await stop(ada));
+});
