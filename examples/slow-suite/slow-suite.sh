@@ -80,11 +80,12 @@ done
 commit=${points[bad]}
 ticket=$(jq --arg landed "$commit" --arg tip "${points[bad - 1]}" 'select(.landed == $landed and .tip == $tip).ticket' ../landings)
 [ -n "$ticket" ] || ask_person "fails since $commit, which is not a recent task. See $dir/cause.log."
-[ ! -e "../refused-$commit" ] || ask_person "fails, and the revert of ticket $ticket was refused. See agentq status."
+refusal=$dir/refused-$commit.log
+[ ! -e "$refusal" ] || ask_person "fails, and the revert of ticket $ticket was refused. See $refusal."
 log=$(tail -n 40 ../cause.log | tail -c 4000 | jq -Rr '"    " + gsub("\\p{Cc}"; " ")')
 message=$(printf 'Revert ticket %s, which fails the slow suite\n\n%s' "$ticket" "$log")
 status=0
-agentq revert "$ticket" --urgent --message "$message" 9>&- || status=$?
+agentq revert "$ticket" --urgent --message "$message" 9>&- 2>&1 | tee ../revert.log || status=$?
 [ "$status" = 1 ] || exit "$status"
-touch "../refused-$commit"
-ask_person "fails, and the revert of ticket $ticket was refused. See agentq status."
+mv ../revert.log "$refusal"
+ask_person "fails, and the revert of ticket $ticket was refused. See $refusal."

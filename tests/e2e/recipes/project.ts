@@ -1,6 +1,6 @@
 /** A small project for the recipes in examples/, and the commands that their pages show. */
 import assert from "node:assert/strict";
-import { spawn } from "node:child_process";
+import { execFileSync, spawn } from "node:child_process";
 import fs from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
@@ -8,6 +8,9 @@ import { commit, git, tempDir, write } from "../../helpers/git.ts";
 import { commandRuntimeOptions } from "../../helpers/runtime-options.ts";
 import { binary } from "../harness/agent.ts";
 import { initFiles } from "../harness/settings.ts";
+
+// The scripts need this program, and scripts/test/debian.ts installs what a test names.
+execFileSync("jq", ["--version"]);
 
 export const RECIPES = ["review", "slow-suite", "stop-hook"];
 export const folderOf = (recipe) => resolve(import.meta.dirname, "../../../examples", recipe);

@@ -1,4 +1,4 @@
-/** Runs the command of examples/review, which needs jq, with a script in the reviewer's place. */
+/** Runs the command of examples/review, with a script in the reviewer's place. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";

@@ -1,4 +1,4 @@
-/** Runs the command of examples/slow-suite, which needs jq. */
+/** Runs the command of examples/slow-suite. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";

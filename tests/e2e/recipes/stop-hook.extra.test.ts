@@ -1,4 +1,4 @@
-/** Calls examples/stop-hook, which needs jq, as an agent program does. programs.extra.test.ts has the real programs. */
+/** Calls examples/stop-hook as an agent program does. programs.extra.test.ts has the real programs. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { scenario } from "../harness/scenario.ts";
