@@ -9,6 +9,9 @@ import { PROGRAMS } from "../../services/agents/programs.ts";
 import { binary } from "../harness/agent.ts";
 import { scenario } from "../harness/scenario.ts";
 
+// The stories need this program, and scripts/test/debian.ts installs what a test names.
+execFileSync("jq", ["--version"]);
+
 function play(name, story) {
   const program = PROGRAMS[name];
   const executable = join(installPackage(...program.package), program.executable);
