@@ -27,6 +27,8 @@ export interface CheckRepository {
   readonly files: Readonly<Record<string, string | Uint8Array | null>>;
 }
 
+export const hooksOfCheck = (gitDir: string): string => join(gitDir, NAME, "hooks");
+
 const pointerTo = (gitDir: string): string => `gitdir: ${gitDir}\n`;
 
 /**

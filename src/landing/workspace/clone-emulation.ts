@@ -5,7 +5,7 @@
  * The clone's settings are included by path and never copied, so no secret is written anywhere.
  */
 import fs from "node:fs";
-import { join } from "node:path";
+import { isAbsolute, join, normalize, sep } from "node:path";
 import { type ConfigEntry, quoteConfig } from "../../git/config/config-file.ts";
 import { promisorOf } from "../../git/objects/missing-blobs.ts";
 import { soleCredentialHelper } from "../../git/repository/child-environment.ts";
@@ -16,7 +16,7 @@ import { infoRules, ownFileSettings, readUserFile } from "../../git/worktree/wor
 import { formatConfig } from "../../git/repository/init.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
-import type { CheckRepository } from "../checks/check-repository.ts";
+import { type CheckRepository, hooksOfCheck } from "../checks/check-repository.ts";
 
 /** Where a lander was started, and for which branch. */
 export interface LanderPlace {
@@ -76,6 +76,7 @@ export function emulateClone(gitDir: string, emulation: Emulation): CheckReposit
     `[core]\n\tbare = false\n\tsparseCheckout = ${sparse !== null}\n`,
     `\tsparseCheckoutCone = ${repository.config.getBoolean("core.sparseCheckoutCone") ?? true}\n`,
     clone ? ownFileSettings(clone.config) : "",
+    ownHooks(clone ?? repository, gitDir),
   ].join("");
   const heads = base !== null && place?.isDefault ? branches.slice(1) : [];
   return {
@@ -99,6 +100,17 @@ export function emulateClone(gitDir: string, emulation: Emulation): CheckReposit
       "info/sparse-checkout": sparse,
     },
   };
+}
+
+/**
+ * Installers such as lefthook write hooks where git says. So a `core.hooksPath` that leads out of the checkout gives way
+ * to the hooks of the check's own repository. Some refuse to run if it is set at all, so it is not set otherwise.
+ * @returns the line for `[core]`, if one is needed
+ */
+function ownHooks({ config }: Repository, gitDir: string): string {
+  const path = config.getPath("core.hooksPath");
+  const leadsOut = path !== null && (isAbsolute(path) || normalize(path).split(sep)[0] === "..");
+  return leadsOut ? `\thooksPath = ${quoteConfig(hooksOfCheck(gitDir))}\n` : "";
 }
 
 /** The clone's branches and tags, apart from the target branch. A private repository lacks their history. */
