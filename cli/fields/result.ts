@@ -103,6 +103,11 @@ export const RESULT: Descriptions = {
   "broken.commits.author": "Its author.",
   "broken.commits.subject": "The first line of its message.",
   "broken.commits.isMerge": "True if it has several parents.",
+  "broken.refusedSince":
+    "The newest tasks that have run on the failing machine since that pass, and have not landed.",
+  "broken.refusedSince.ticket": "The task's last ticket.",
+  "broken.refusedSince.number": "Its number, if it has one.",
+  "broken.refusedSince.title": "Its title.",
   "broken.failedReverts": "Those of the commits whose revert has failed the check too.",
   "broken.asked": "Who was asked to repair the branch.",
   ...within("broken.asked", ASKED),

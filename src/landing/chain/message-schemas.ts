@@ -126,6 +126,8 @@ export const ticketSchema = z.looseObject({
     author: z.optional(text),
     /** Git's name for the linked worktree that the ticket came from. */
     worktree: z.optional(text),
+    /** The same for all containers of the submitter's host. See train/shared-host.ts. */
+    kernel: z.optional(text),
     ...lists,
   })),
 });
@@ -140,6 +142,9 @@ export const breakageSchema = z.object({
   passedOn: z.optional(text),
   count,
   commits: z.array(z.object({ commit: oid, author: text, subject: text, isMerge: z.boolean() })),
+  refusedSince: z.optional(
+    z.array(z.object({ ticket: count, number: z.optional(count), title: text })),
+  ),
   failedReverts: z.optional(z.array(oid)),
   asked: z.object({ ticket: count, task: z.optional(text), who: text, at: number }),
   dueAt: number,
@@ -208,6 +213,9 @@ export const resultSchema = z.looseObject({
         id: text,
         machine: text,
         site: z.optional(text),
+        /** The same for all containers of a host, and whether its CPUs were full for most of the run. */
+        kernel: z.optional(text),
+        wasHostFull: z.optional(z.boolean()),
         commit: oid,
         startedAt: number,
         endedAt: z.optional(number),

@@ -1,6 +1,7 @@
 /** Tells the submitter of a ticket that a broken branch refused what to do: repair it, or carry on. */
 import { spell } from "../../../advice/spell.ts";
 import type { Breakage } from "../../chain/message-schemas.ts";
+import { taskOrTicketName } from "../../chain/task-names.ts";
 
 export interface BrokenAdvice {
   readonly broken: Breakage & { advice: string[] };
@@ -54,19 +55,35 @@ function askToRepair(broken: Breakage, request: string): BrokenAdvice {
   } else if (broken.count > (broken.failedReverts?.length ?? 0)) {
     advice.push(`To undo one of those commits instead, run ${spell("revert", "COMMIT", flags)}`);
   }
-  advice.push(`Afterwards, or if the cause was an outage that has ended, run ${spell("wait")}`);
+  const otherwise = doubt.length > 0
+    ? "once that machine is in order"
+    : "if the cause was an outage that has ended";
+  advice.push(`Afterwards, or ${otherwise}, run ${spell("wait")}`);
   return { broken: { ...broken, advice }, command };
 }
 
-/** Empty unless one machine fails what another has passed. */
-function doubtAbout({ failedOn, passedOn, lastPass, count }: Breakage): string[] {
+/** Empty unless no commit explains the failure, and it has shown on one machine or where the check passed before. */
+function doubtAbout(
+  { failedOn, passedOn, lastPass, count, refusedSince = [] }: Breakage,
+): string[] {
   if (!passedOn || !lastPass || count > 0) return [];
-  if (failedOn.length !== 1 || failedOn[0] === passedOn) return [];
+  const hasPassedThere = failedOn.includes(passedOn);
+  if (!hasPassedThere && failedOn.length !== 1) return [];
+  const passed = `Commit ${short(lastPass)} passed this check on ${passedOn}`;
+  const tasks = refusedSince.map(({ ticket, number, title }) =>
+    `  ${taskOrTicketName(number, ticket)} ${JSON.stringify(title)}`
+  );
   return [
-    `Commit ${
-      short(lastPass)
-    } passed this check on ${passedOn}, and the branch has failed it only on ${failedOn[0]}.`,
+    hasPassedThere
+      ? `${passed}, and the branch now fails it there, although no commit has bypassed the queue.`
+      : `${passed}, and the branch has failed it only on ${failedOn[0]}.`,
     "Look at that machine first: its variables, tools and services.",
+    ...tasks.length > 0
+      ? [
+        "Since that pass, this refused work has run there, and may have left something behind:",
+        ...tasks,
+      ]
+      : [],
   ];
 }
 

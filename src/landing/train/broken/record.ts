@@ -43,7 +43,7 @@ export async function breakagesIn(
     const isStacked = ticket.message.agentq?.after?.some((below) => records.has(below.ticket));
     const patience = Math.max(MIN_PATIENCE_MS, PATIENCE_RUNS * runMs);
     const record = {
-      ...before ?? await sinceLastPass(source, check, signal),
+      ...before ?? await sinceLastPass(source, check, signal, failure),
       ...turnOf(ticket, before, isStacked ? 0 : patience, source.now),
       check: check.id,
       failedOn: [...new Set([...before?.failedOn ?? [], ...sites])].slice(0, MAX_SITES),

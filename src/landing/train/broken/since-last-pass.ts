@@ -4,12 +4,14 @@ import { isAgentqError } from "../../../errors.ts";
 import { commitsBetween, isAncestor } from "../../../git/history/history.ts";
 import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { groupBy } from "../../../platform/group-by.ts";
 import type { ChainReader } from "../../chain/chain.ts";
 import { resultsInTime } from "../../chain/landings.ts";
-import type { Breakage } from "../../chain/message-schemas.ts";
+import type { Breakage, Result } from "../../chain/message-schemas.ts";
 import type { Snapshot } from "../../chain/snapshot.ts";
 import type { Check } from "../../runs/types.ts";
 import type { Workspace } from "../../workspace/workspace.ts";
+import { type Fact, siteOf } from "../facts.ts";
 import { hasLandedWith, MAX_RESULTS } from "../past-results.ts";
 
 const MAX_LISTED = 10;
@@ -21,21 +23,27 @@ export interface Branch {
   readonly workspace: Workspace;
 }
 
-type Changes = Pick<Breakage, "lastPass" | "passedOn" | "count" | "commits">;
+type Changes = Pick<Breakage, "lastPass" | "passedOn" | "count" | "commits" | "refusedSince">;
 
 const UNKNOWN: Changes = { lastPass: null, count: 0, commits: [] };
 
+/** @param failure a run on the machine that fails the check now */
 export async function sinceLastPass(
   branch: Branch,
   check: Check,
   signal: AbortSignal,
+  failure?: Fact,
 ): Promise<Changes> {
   const { snapshot: { tip }, workspace } = branch;
-  const { gaps, passedOn } = await gapsSincePass(branch, check, signal);
+  const { gaps, passedOn, refused = [] } = await gapsSincePass(branch, check, signal);
   if (gaps.length === 0) return UNKNOWN;
   try {
     const objects = await workspace.reading(tip!, signal);
-    const list = (): Changes => changesIn(objects, gaps, passedOn);
+    const refusedSince = failure ? refusedOn(failure, refused) : [];
+    const list = (): Changes => ({
+      ...changesIn(objects, gaps, passedOn),
+      ...(refusedSince.length > 0 && { refusedSince }),
+    });
     return await workspace.withLazyFetch?.(list, signal) ?? list();
   } catch (error) {
     // What a force-push removed may be gone, and that must not hold up the refusal.
@@ -52,18 +60,40 @@ async function gapsSincePass(
   { chains, snapshot: { tip, done, early } }: Branch,
   check: Check,
   signal: AbortSignal,
-): Promise<{ gaps: Gap[]; passedOn?: string | undefined }> {
+): Promise<{ gaps: Gap[]; passedOn?: string | undefined; refused?: Result[] }> {
   const gaps: Gap[] = [];
+  const refused: Result[] = [];
   let upTo = tip!;
   let count = 0;
   for await (const { message } of resultsInTime(chains, done, early, signal)) {
     if (++count > MAX_RESULTS) break;
-    if (!message.landed) continue;
+    if (!message.landed) {
+      refused.push(message);
+      continue;
+    }
     gaps.push([message.landed, upTo]);
-    if (hasLandedWith(message, check)) return { gaps, passedOn: message.agentq?.run?.site };
+    if (hasLandedWith(message, check)) {
+      return { gaps, passedOn: message.agentq?.run?.site, refused };
+    }
     upTo = message.tip;
   }
   return { gaps: [] };
+}
+
+/** The tasks that ran on that machine without landing, newest first. Each may have left something there, such as a migration. */
+function refusedOn(
+  failure: Fact,
+  results: readonly Result[],
+): NonNullable<Breakage["refusedSince"]> {
+  const ranThere = results.filter(({ agentq }) =>
+    agentq?.run?.site === siteOf(failure) ||
+    agentq?.otherRuns?.some(({ machine, control }) => machine === failure.machine && !control)
+  );
+  const tasks = groupBy(ranThere, ({ ticket, agentq }) => agentq!.number ?? ticket);
+  return [...tasks.values()].slice(0, MAX_LISTED).map(([newest]) => {
+    const { ticket, agentq: { number, subject = "" } = {} } = newest!;
+    return { ticket, number, title: firstLine(subject) };
+  });
 }
 
 function changesIn(objects: ObjectReader, gaps: readonly Gap[], passedOn?: string): Changes {
