@@ -62,6 +62,8 @@ function prepareEnvironment(long: boolean): void {
   env.AGENTQ_TEST_SEED ??= "20261130";
   env.PATH = join(process.cwd(), "node_modules", ".bin") + delimiter + env.PATH;
   env.NO_COLOR = "1";
+  // The tests fill this host's CPUs, and their agents stand for several machines. So they cannot read the load.
+  env.AGENTQ_TEST_PROC_STAT = "/dev/null";
   // By default, these caches are in the home directory.
   env.DENO_DIR = resolve("node_modules/.cache/deno");
   env.BUN_RUNTIME_TRANSPILER_CACHE_PATH = resolve("node_modules/.cache/bun");

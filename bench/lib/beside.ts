@@ -14,6 +14,8 @@ export function plainEnv(home: string): Record<string, string> {
     PATH: "/usr/bin:/bin",
     HOME: home,
     LC_ALL: "C",
+    // The agents of a benchmark stand for several machines, so they must not see this host's load.
+    AGENTQ_TEST_PROC_STAT: "/dev/null",
     GIT_CONFIG_NOSYSTEM: "1",
     GIT_CONFIG_GLOBAL: "/dev/null",
     GIT_AUTHOR_NAME: "bench",

@@ -104,6 +104,9 @@ function describe({ do: verb, span, lazily, turn, control, line }) {
 
 const shared = (work) => ({ mode: "shared", ...work });
 const running = fact(0, 0, "here");
+const CPUS = "sleep waiting for the host's CPUs, which are full during another container's check";
+const besideRun = (load, ticket = 0, more = {}) =>
+  shared({ places: FOUR, facts: [fact(ticket, ticket, "there")], host: { load }, ...more });
 
 // deno-fmt-ignore
 const TABLE = [
@@ -133,6 +136,13 @@ const TABLE = [
   ["unless it is alone", { own: 0 }, shared({ facts: [running], unposted: [running], attended: ["run00"], isClaimImplied: true }), "sleep running"],
   ["a batch is claimed first, and whole", { ...FREE, own: 0 }, shared({ places: FOUR }), "post, start 0-3"],
   ["an idle lander splits a batch in progress", TAKEN, shared({ places: FOUR, facts: [fact(0, 3, "there")] }), "post, start 0-1"],
+  ["no run starts beside another container's on a full host", { ...TAKEN, own: 1 }, besideRun("full"), CPUS],
+  ["nor before the load is known", { ...TAKEN, own: 1 }, besideRun("unknown"), "sleep waiting for the tickets ahead"],
+  ["nor beside a run that is only presumed", { ...TAKEN, own: 1 }, shared({ places: FOUR, host: { load: "full", presumed: 0 } }), CPUS],
+  ["but it does on idle CPUs", { ...TAKEN, own: 1 }, besideRun("free"), "post, start 1-3"],
+  ["the front gets its run on a full host", { ...TAKEN, own: 0 }, besideRun("full", 3), "post, start 0-2"],
+  ["and so does an urgent ticket", TAKEN, shared({ places: [place(3)], isUrgent: true, others: [fact(0, 0, "there")], host: { load: "full" } }), "post, start 3-3"],
+  ["a full host stops no run", { ...TAKEN, own: 1 }, besideRun("full", 0, { facts: [fact(0, 0, "there"), fact(1, 1, "here")] }), "sleep running"],
   ["a suspect's machine runs the following tickets", {}, suspect("here", 1, 2), "start 1-2"],
   ["or else a control", {}, suspect("here"), "start control"],
   ["another machine runs the suspect if that one is silent", FREE, shared({ ...suspect("there"), quietMs: 3000 }), "post, start 0-0"],

@@ -43,6 +43,7 @@ function createHost(name: string) {
     PATH: `${home}:/usr/bin:/bin`,
     AGENTQ_TOKEN: gitea.token,
     AGENTQ_POLL: "5",
+    AGENTQ_TEST_PROC_STAT: "/dev/null",
     NIGHT_PUBLISH_TEXT: "1",
     NIGHT_POLL_SECONDS: size("10", "30"),
   };

@@ -2,6 +2,7 @@
 import { numberOf } from "../chain/chain.ts";
 import { covers, type Fact, isRunning } from "../train/facts.ts";
 import { isScreening } from "../train/run-kind.ts";
+import type { SharedHost } from "../train/shared-host.ts";
 import { stageOf, type Wait } from "../train/states.ts";
 import type { Turn, View, Work } from "./view.ts";
 
@@ -18,6 +19,7 @@ export function waitOf(
   { train, config, machine, isUrgent }: Work,
   ticket: number,
   lacksSlot: boolean,
+  lacksCpus?: SharedHost,
 ): Wait {
   return stageOf(ticket, isUrgent && ticket === numberOf(train.places[0]?.ticket ?? null), {
     next,
@@ -26,6 +28,7 @@ export function waitOf(
     parallel: config.parallel,
     jobLimit: lacksSlot ? machine.jobs : null,
     slotHolders: machine.slotHolders,
+    isHostFull: lacksCpus?.load === "full",
   });
 }
 
@@ -34,6 +37,7 @@ export function describeWait(
   work: Work,
   here: readonly Fact[],
   lacksSlot: boolean,
+  lacksCpus?: SharedHost,
 ): Turn {
   const { own, lock } = view;
   const screening = work.facts.filter((fact) => isScreening(fact) && isRunning(fact));
@@ -45,7 +49,7 @@ export function describeWait(
     return { why: "not-now", because: `${lock.holder} is landing` };
   }
   const ticket = own ?? numberOf(work.train.places[0]?.ticket ?? null);
-  const wait = waitOf(view, work, ticket, lacksSlot);
+  const wait = waitOf(view, work, ticket, lacksSlot, lacksCpus);
   return {
     why: "not-now",
     because: `${wait.stage === "waiting" ? "" : `${wait.stage}, `}waiting for ${wait.waitsFor}`,

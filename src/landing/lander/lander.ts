@@ -246,10 +246,10 @@ async function sleep(
     atMostMs,
     seat.held() ? HOLDER_MS : Infinity,
   );
-  if (!hasNews) {
-    await whileValid(
-      session,
-      (signal) => polling.sleepOrWake(clock, ms, signal, tools?.local.untilEnd),
-    );
-  }
+  const [host, load] = [asked?.lacksCpus, tools?.workspace.runner.load];
+  const wake = host && load && tools
+    ? (signal: AbortSignal) =>
+      Promise.race([tools.local.untilEnd(signal), load.untilChange(host.from, host.load, signal)])
+    : tools?.local.untilEnd;
+  if (!hasNews) await whileValid(session, (signal) => polling.sleepOrWake(clock, ms, signal, wake));
 }

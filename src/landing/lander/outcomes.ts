@@ -141,7 +141,7 @@ function runInfo(
   withheld: readonly Fact[],
   config: Requirement,
 ): Evaluated["run"] {
-  const { id, machine, site, subject, startedAt, verdict } = fact;
+  const { id, machine, site, kernel, subject, startedAt, verdict } = fact;
   const ticket = numberOf(place.ticket);
   const finished = facts.filter((one) => one.subject.last === ticket && !isRunning(one));
   const isBranchBroken = place.state === "failed" && place.finding.on === "branch";
@@ -168,6 +168,8 @@ function runInfo(
       id,
       machine,
       ...(site && { site }),
+      ...(kernel && { kernel }),
+      ...(verdict!.wasHostFull && { wasHostFull: true }),
       commit: subject.commit,
       startedAt,
       ...(machine !== HOST && { endedAt: fact.at }),

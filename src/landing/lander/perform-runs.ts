@@ -48,10 +48,10 @@ export async function post(
   signal: AbortSignal,
 ): Promise<Snapshot | "read"> {
   const { clock } = session.options;
-  const { board, workspace: { runner: { machine, site } } } = await openTools(session);
+  const { board, workspace: { runner: { machine, site, load } } } = await openTools(session);
   const [at, began] = [clock.wall(), clock.monotonic()];
   const claims = subject
-    ? [{ id: "", machine, site, subject, startedAt: at, at, verdict: null }]
+    ? [{ id: "", machine, site, kernel: load?.kernel, subject, startedAt: at, at, verdict: null }]
     : [];
   session.claimed = Math.max(
     session.claimed,

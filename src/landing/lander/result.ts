@@ -42,6 +42,8 @@ export interface RunInfo {
     readonly id: string;
     readonly machine: string;
     readonly site?: string;
+    readonly kernel?: string;
+    readonly wasHostFull?: boolean;
     readonly commit: Oid;
     readonly startedAt: number;
     readonly endedAt?: number;

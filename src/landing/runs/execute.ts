@@ -30,8 +30,10 @@ import { leaveCheckout } from "./handover.ts";
 import { environmentOf, type Job, namesOfFailure, namesOfPass, testsInCheckout } from "./job.ts";
 import { caveatsFor } from "./labels.ts";
 import { openLog } from "./logs.ts";
+import { reportsPortError } from "./port-errors.ts";
 import { saveNewChecks } from "./new-checks.ts";
 import { createExcerpt, type Excerpt, splitBlocks, stripColour } from "./output.ts";
+import { watchRunLoad } from "./run-load.ts";
 import { hasSameSetup, ticketIsolation } from "./sequence.ts";
 import { describeFailure, type Failure, type Step } from "./step.ts";
 import { recordStep, type StepRecorder } from "./step-results.ts";
@@ -52,6 +54,8 @@ export interface ExecuteOptions {
   /** `files` are the test files that the check has reported. */
   readonly onPass?: ((check: Check, files?: readonly string[]) => void) | undefined;
   readonly onProgress?: ((starts: CheckStarts) => void) | undefined;
+  /** See `watchRunLoad`. */
+  readonly onWaiting?: ((mostlyWaits: boolean) => void) | undefined;
 }
 
 /** The exit codes with which a shell says that it could not run a program. */
@@ -302,6 +306,7 @@ export async function execute(
         checkStarts,
         verify,
         usedCache,
+        ...(load.wasHostFull() && { wasHostFull: true }),
         ...(warning && { warning }),
         ...(job.keepsGoing && { steps: [...steps.values()] }),
       } as const;
@@ -321,15 +326,15 @@ export async function execute(
       // A check that fixes files and fails, as formatters do, must not pass on its own changes.
       if (!(reused || mayRetry) || !await resetCheckout(job, signal, caches)) {
         const output = stripColour(new TextDecoder().decode(failure.result.tail));
-        const notes = [...caveatsFor(job.caveats, `${step.command}\n${output}`), warning].filter(
-          Boolean,
-        );
+        const notes = [...caveatsFor(job.caveats, `${step.command}\n${output}`), warning]
+          .concat(load.caveat() ?? []).filter(Boolean);
         const report = excerpt.report(
           [summary, ...notes.map((text) => `agentq: ${text}`)].map(hide),
         );
         const failed = { check: step.id, exit, timedOut };
         const names = timedOut ? {} : namesOfFailure(job, step, excerpt.failureLines());
-        return { ...verdict, failed, flaky: [], report, ...names };
+        const port = reportsPortError(output) && { hasPortError: true };
+        return { ...verdict, failed, flaky: [], report, ...names, ...port };
       }
       say(summary);
       if (reused) {
@@ -342,6 +347,7 @@ export async function execute(
     }
   }
 
+  const load = watchRunLoad(() => current !== undefined && !current.isSetup, options.onWaiting);
   try {
     if (job.download) {
       say("downloading the branch's history for the checks");
@@ -375,6 +381,7 @@ export async function execute(
     throw error;
   } finally {
     signal.removeEventListener("abort", noteStop);
+    load.end();
     checkout.close();
     removeLocalFiles(job.path, job.localFiles);
     emptyIfFull(job.path, warn);

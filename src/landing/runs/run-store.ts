@@ -5,6 +5,7 @@
  *   runs/logs/<id>.log
  *   runs/queues/<queue>/<id>.json    what the run verifies; written before it starts
  *   runs/queues/<queue>/<id>.checks  when it began each check; exists while it is in progress
+ *   runs/queues/<queue>/<id>.waits   exists while its checks mostly wait on a full host
  *   runs/queues/<queue>/<id>.end     its outcome
  *   runs/queues/<queue>/<key>.lock   held while a run with this key is in progress
  *   runs/queues/<queue>/<n>.unfinished   a run in slot n has not cleaned up
@@ -64,6 +65,8 @@ const outcomeSchema = z.union([
     failureDigest: z.optional(z.string()),
     failedTests: z.optional(z.array(z.string())),
     usedCache: z.optional(z.boolean()),
+    hasPortError: z.optional(z.boolean()),
+    wasHostFull: z.optional(z.boolean()),
     reused: z.optional(z.boolean()),
   }),
   z.object({ kind: z.literal("interrupted"), why: z.string() }),
@@ -128,6 +131,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
   const recordPath = (id: string) => join(directory, `${id}.json`);
   const outcomePath = (id: string) => join(directory, `${id}.end`);
   const progressPath = (id: string) => join(directory, `${id}.checks`);
+  const waitsPath = (id: string) => join(directory, `${id}.waits`);
   const keyLock = ({ subject }: RunRecord) => join(directory, `${digest(subject.key)}.lock`);
   const passedPrefix = (machine: string) => join(passed, `${digest(machine)}-`);
   const ids = () =>
@@ -149,7 +153,9 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     if (outcome !== null) finished.set(id, { ...record, outcome });
     if (outcome !== null) return { ...record, outcome };
     if (isRunning) {
-      return { ...record, outcome, checkStarts: readJson(progressPath(id), startsSchema) ?? {} };
+      const checkStarts = readJson(progressPath(id), startsSchema) ?? {};
+      const waits = fs.existsSync(waitsPath(id)) && { mostlyWaits: true };
+      return { ...record, outcome, checkStarts, ...waits };
     }
     // A run that is stopped on purpose loses its record before its lock.
     return fs.existsSync(recordPath(id)) ? { ...record, outcome: KILLED } : null;
@@ -159,7 +165,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
     const run = read(id);
     finished.delete(id);
     if (!isRunId(id)) return () => false;
-    for (const path of [recordPath(id), outcomePath(id), progressPath(id)]) {
+    for (const path of [recordPath(id), outcomePath(id), progressPath(id), waitsPath(id)]) {
       quietly(() => fs.unlinkSync(path));
     }
     return () => run?.outcome === null && isHeld(keyLock(run), lives);
@@ -246,6 +252,7 @@ export function openRunStore(state: string, queue: string): RunStore | null {
           record: recordPath(id),
           outcome: outcomePath(id),
           progress: progressPath(id),
+          waits: waitsPath(id),
           log: logPath(state, id),
           unfinished: join(directory, basename(slot.path, ".lock") + MARK_SUFFIX),
           keyLock: key.path,

@@ -23,6 +23,8 @@ export interface RunFiles {
   readonly unfinished?: string;
   /** Has the `CheckStarts` while the run is in progress. A caller of an earlier version does not name it. */
   readonly progress?: string;
+  /** Exists while the run `mostlyWaits`. A caller of an earlier version does not name it. */
+  readonly waits?: string;
   readonly keyLock: string;
   readonly slotLock: string;
   readonly lives: string;
@@ -65,6 +67,7 @@ export async function supervise(
       signal: AbortSignal.any([options.signal, forgotten.signal]),
       log: files.log,
       onProgress: (starts) => files.progress && replaceFile(files.progress, JSON.stringify(starts)),
+      onWaiting: (mostlyWaits) => files.waits && setMark(files.waits, mostlyWaits),
       onPass(check, reported = []) {
         quietly(() => fs.writeFileSync(files.passed + check.id, JSON.stringify(reported)));
         options.onPass?.(check, reported);
@@ -80,8 +83,13 @@ export async function supervise(
   } finally {
     clearInterval(watch);
     quietly(() => files.progress && fs.unlinkSync(files.progress));
+    if (files.waits) setMark(files.waits, false);
     locks.end();
   }
+}
+
+function setMark(path: string, isSet: boolean): void {
+  quietly(() => isSet ? fs.writeFileSync(path, "") : fs.rmSync(path, { force: true }));
 }
 
 /** @returns whether the file could be written */

@@ -6,6 +6,7 @@ import type { Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import type { VerifyRecord } from "../chain/messages.ts";
 import type { Check } from "../checks/types.ts";
+import type { HostLoad } from "./host-load.ts";
 import type { StepResult } from "./step-schema.ts";
 
 export type { Check };
@@ -95,6 +96,10 @@ export interface RunVerdict {
   readonly failureDigest?: string;
   /** Some of the tests among those names, from the redacted output. */
   readonly failedTests?: readonly string[];
+  /** The log reports a busy port or a refused connection, which may be the state of the machine. */
+  readonly hasPortError?: boolean;
+  /** The host's CPUs were full for most of the run. */
+  readonly wasHostFull?: boolean;
   /** Checks were not run, because they had passed in `agentq try`. That says nothing about the machine now. */
   readonly reused?: boolean;
   /** With `Job.keepsGoing`: every command that ran, in order. */
@@ -129,6 +134,8 @@ export interface LocalRun {
   readonly startedAt: number;
   /** Set while the run is in progress, unless its runner begins all checks at `startedAt`. */
   readonly checkStarts?: CheckStarts;
+  /** The run is in progress on a full host, and its checks have mostly waited. See run-load.ts. */
+  readonly mostlyWaits?: boolean;
   /** Null while the run is in progress. */
   readonly outcome: RunVerdict | RunError | RunLeft | RunInterrupted | null;
 }
@@ -138,6 +145,8 @@ export interface Runner {
   readonly machine: string;
   /** Like `machine`, but the same for all clones that use this host and state directory. */
   readonly site?: string;
+  /** Undefined where the load of the host cannot be read. */
+  readonly load?: HostLoad | undefined;
   /** How many runs may be in progress in one state directory. 0 means that nothing is run here. */
   readonly jobs: number;
   /** True if runs outlive the process that started them. */
@@ -178,7 +187,7 @@ export interface Runner {
    */
   start(request: RunRequest, signal: AbortSignal): Promise<boolean>;
   /**
-   * Resolves as soon as one of the runs in `ids` is no longer in progress, or when `signal` aborts.
+   * Resolves as soon as one of the runs in `ids` is no longer in progress or changes `mostlyWaits`, or when `signal` aborts.
    * Meanwhile it passes their new output to the workspace's `onOutput`.
    */
   untilEnd(ids: readonly string[], signal: AbortSignal): Promise<void>;

@@ -79,7 +79,9 @@ export function followProgress(
         const tasks = latest();
         const isBehindOthers = !own.has(view.snapshot.next) &&
           tasks.some(({ activity }) => activity.is === "behind a failure");
-        tell(tasks, isBehindOthers || turn?.why === "not-now" && turn.wait?.waitReason === "slot");
+        const lacksSlot = turn?.why === "not-now" && turn.wait?.waitReason === "slot";
+        const lacksCpus = action.do === "sleep" && action.lacksCpus?.load === "full";
+        tell(tasks, isBehindOthers || lacksSlot || lacksCpus);
       },
     },
     atEnd(isTimeUp) {
@@ -107,8 +109,9 @@ function progressAt(view: View, action: Action, tasks: readonly QueuedTask[]): T
     running.push({ subject: action.span.subject, machine: HOST, startedAt: now });
   }
   const lacksSlot = action.do === "sleep" && action.lacksSlot === true;
+  const lacksCpus = action.do === "sleep" ? action.lacksCpus : undefined;
   return waiting.map(({ ticket, task }) => {
-    const wait = waitOf(view, work, ticket, lacksSlot);
+    const wait = waitOf(view, work, ticket, lacksSlot, lacksCpus);
     const activity = activityOf(ticket, wait, { train, running, slotHolders });
     const isOnCourse = (activity.is === "checking" || activity.is === "behind a check") &&
       !isBehindFailure(train, ticket);

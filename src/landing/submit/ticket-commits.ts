@@ -3,6 +3,7 @@ import type { Oid } from "../../git/types.ts";
 import type { Clock } from "../../platform/clock.ts";
 import { chainCommit, genesisOf, type NewCommit } from "../chain/chain-commit.ts";
 import type { TicketEntry } from "../chain/chain-entry.ts";
+import { kernelId } from "../../platform/process/cpu-load.ts";
 import { numberOf } from "../chain/chain.ts";
 import { type Lists, listsAfter } from "../chain/lists.ts";
 import type { Ticket } from "../chain/message-schemas.ts";
@@ -32,6 +33,7 @@ export async function ticketCommits(
 }
 
 function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lists): Ticket {
+  const kernel = kernelId();
   return {
     kind: "ticket",
     ticket: number,
@@ -62,6 +64,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.worktree && { worktree: draft.worktree }),
       ...(draft.label && { label: draft.label }),
       ...(draft.approved && { approved: draft.approved }),
+      ...(kernel && { kernel }),
       ...flagsOf(draft),
       ...lists,
     },

@@ -2,7 +2,8 @@
  * Decides who is at fault when a run failed and all tickets in it but the last have passed.
  *
  *     the ticket's own check failed ───────────────────────────────────▶ the ticket
- *     a required check failed, the base is known to pass it, and the ticket before did not fail it:
+ *     a required check failed, the base is known to pass it, the ticket before did not fail it, and the log reports
+ *     no busy port or refused connection:
  *         on the submitter's machine, which has passed it before ──────▶ the ticket
  *         on two machines, or on one that has passed it since ─────────▶ the ticket
  *     otherwise the ticket is a suspect, and that machine runs the check on the base, as a control:
@@ -80,6 +81,7 @@ export function blame(car: Car, evidence: Evidence): Finding[] {
   // Two machines may well lack the same program.
   const suspicious = findings.filter(({ on, failure, basePasses }) =>
     (on === "suspect" || on === "ticket") && basePasses &&
+    (on === "ticket" || !failure.verdict!.hasPortError) &&
     (!lacksProgram(failure) || failure.verdict!.passedBefore)
   );
   const needed = witnessesNeeded(evidence.retries);
@@ -135,7 +137,7 @@ function judge(car: Car, found: Omit<Finding, "on">, evidence: Evidence): Findin
 
 /** Whether the machine has shown, without a control run after its newest failure, that it can pass the check. */
 function isHealthy(car: Car, { failure, check }: Failure, { own, all }: Evidence): boolean {
-  const { bySubmitter, passedBefore, usedCache } = failure.verdict!;
+  const { bySubmitter, passedBefore, usedCache, hasPortError } = failure.verdict!;
   const isHere = ({ machine }: Fact) => machine === failure.machine;
   // A failed control outweighs the passes before it.
   const control = controlsOn(car.base, check, own).findLast((fact) =>
@@ -145,7 +147,7 @@ function isHealthy(car: Car, { failure, check }: Failure, { own, all }: Evidence
   const batches = batchesFailedAlike(car, failure, all);
   const repeatsWithCaches = usedCache && (isWarmRetry(failure) || batches.length > 0);
   // The caches may have been damaged since that pass, and would then fail the retry too.
-  if (bySubmitter && passedBefore && !repeatsWithCaches) return true;
+  if (bySubmitter && passedBefore && !repeatsWithCaches && !hasPortError) return true;
   const hasPassedSince = (fact: Fact) => runsSince({ failure: fact, check }, all).some(isRealPass);
   if (batches.filter(isHere).some(hasPassedSince)) return true;
   if (!isRetry(failure)) return hasPassedSince(failure);

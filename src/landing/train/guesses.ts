@@ -83,6 +83,8 @@ export function isRepeated(car: Car, own: readonly Fact[], all: readonly Fact[])
       run.machine === failure.machine && run.at >= failure.at &&
       (hasOutlived(run, failure) || hasPassed(run) && isControl(run))
     );
-  return new Set(failures.map(siteOf)).size > 1 ||
+  // Containers can share a port or a service.
+  const independent = failures.filter(({ verdict }) => !verdict!.hasPortError);
+  return new Set(independent.map(siteOf)).size > 1 ||
     failures.length > 1 && failures.some(isHealthySince);
 }

@@ -23,7 +23,7 @@ export function createLocalRuns(runner: Runner, clock: Clock): LocalRuns {
   const cancelled = new Set<string>();
   const list = () => [...runner.list().filter(({ id }) => !cancelled.has(id)), ...unstarted];
   const summary = (runs: readonly LocalRun[]) =>
-    runs.map(({ id, outcome }) => [id, outcome?.kind]).join();
+    runs.map(({ id, outcome, mostlyWaits }) => [id, outcome?.kind, mostlyWaits]).join();
   return {
     hasStarted: (id) => started.has(id),
     hasNeighbours: () => hasNeighbours,

@@ -39,6 +39,8 @@ export interface Situation {
   /** The `--jobs` limit, if this machine has reached it. */
   readonly jobLimit: number | null;
   readonly slotHolders?: readonly string[] | undefined;
+  /** This machine would start a run if the host's CPUs were not full. See shared-host.ts. */
+  readonly isHostFull?: boolean;
 }
 
 /** `turn` stands for the usual course of the queue, including the ticket's own checks. */
@@ -53,7 +55,7 @@ export interface Wait {
 export function stageOf(
   ticket: number,
   isUrgent: boolean,
-  { next, control, train, parallel, jobLimit, slotHolders }: Situation,
+  { next, control, train, parallel, jobLimit, slotHolders, isHostFull }: Situation,
 ): Wait {
   const turn = ticket > next && !isUrgent ? "the tickets ahead" : "a lander";
   const is = (stage: Stage, waitsFor: string, waitReason: Wait["waitReason"] = "other"): Wait => ({
@@ -98,6 +100,9 @@ export function stageOf(
   const busy = running.length;
   if (parallel !== null && busy >= parallel) {
     return is("waiting", `a run to end (parallel is ${parallel})`, "turn");
+  }
+  if (isHostFull) {
+    return is("waiting", "the host's CPUs, which are full during another container's check");
   }
   return jobLimit === null
     ? is("waiting", turn, "turn")

@@ -37,16 +37,20 @@ function listed(name: string): ListedProcess[] {
   }
 }
 
+export function descendantsOf(pid: number): number[] {
+  const all = listProcesses();
+  const found = new Set([pid]);
+  for (const one of found) for (const child of all) if (child.parent === one) found.add(child.pid);
+  found.delete(pid);
+  return [...found];
+}
+
 /**
  * Sends SIGKILL to the descendants of `pid`, an unreaped child, but not to `pid` itself. Use it for programs that have
  * no process group of their own because they may need the terminal.
  */
 export function killDescendants(pid: number): void {
-  const all = listProcesses();
-  const found = new Set([pid]);
-  for (const one of found) for (const child of all) if (child.parent === one) found.add(child.pid);
-  found.delete(pid);
-  for (const one of found) {
+  for (const one of descendantsOf(pid)) {
     try {
       process.kill(one, "SIGKILL");
     } catch {

@@ -68,6 +68,7 @@ export async function replay(steps, cwd, { env = {}, standIns = [] } = {}) {
     env: {
       PATH: `${bin}:${process.env.PATH}`,
       HOME: tempDir(),
+      AGENTQ_TEST_PROC_STAT: "/dev/null",
       TMPDIR: tempDir(),
       GIT_CONFIG_NOSYSTEM: "1",
       START: cwd,

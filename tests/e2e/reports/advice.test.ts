@@ -11,11 +11,12 @@ import { writeHistory } from "./history.ts";
 const MINUTE = 60_000;
 const at = (minutes) => Date.UTC(2026, 0, 1) + minutes * MINUTE;
 const FAILED = { reason: "verify command failed", blame: "ticket" };
+const FULL = { kernel: "one", wasHostFull: true };
 
 /** A ticket that was decided by a run of its own. Times are in minutes. */
-function ticket(submitted, started, ended, { machine = "laptop", ...more } = {}) {
+function ticket(submitted, started, ended, { machine = "laptop", host = {}, ...more } = {}) {
   const times = { startedAt: at(started), endedAt: at(ended) };
-  const run = { id: `r${started}`, machine, commit: "0".repeat(40), ...times };
+  const run = { id: `r${started}`, machine, commit: "0".repeat(40), ...times, ...host };
   return { reason: "landed", submittedAt: at(submitted), ...times, run, ...more };
 }
 
@@ -39,6 +40,7 @@ const WAITS = [
   ["the task's own flaky run", [ticket(0, 4, 6, { otherRuns: [failure(0, 4)] })], [0, 0], []],
   ["one busy machine", [ticket(0, 0, 4), ticket(1, 4, 8), ticket(1, 4, 8)], [6, 0], ["jobs", "parallel"]],
   ["two busy machines", [ticket(0, 0, 8), ticket(1, 1, 9, { machine: "b" }), ticket(1, 9, 12)], [8, 0], ["parallel", "batch"]],
+  ["containers on a full host", [ticket(0, 0, 4, { host: FULL }), ticket(0, 4, 8, { machine: "b", host: FULL })], [4, 0], ["jobs"]],
   ["a busy host", [ticket(0, 0, 4, { machine: HOST }), ticket(0, 4, 8, { machine: HOST })], [4, 0], ["parallel", "batch"]],
   ["the check alone", [ticket(0, 0, 4)], [0, 0], ["cache", "paths"]],
   ["the host's check alone", [ticket(0, 0, 4, { machine: HOST })], [0, 0], []],

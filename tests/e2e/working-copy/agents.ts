@@ -21,6 +21,7 @@ export function newAgent(origin: TestOrigin, name = "ada"): Agent & { home: stri
     HOME: home,
     AGENTQ_STATE: state,
     AGENTQ_POLL: "0.1",
+    AGENTQ_TEST_PROC_STAT: "/dev/null",
     TMPDIR: process.env.TMPDIR ?? "/tmp",
     GIT_AUTHOR_NAME: name,
     GIT_AUTHOR_EMAIL: `${name}@example.com`,

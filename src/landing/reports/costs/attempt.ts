@@ -16,7 +16,15 @@ export interface Attempt extends Pick<Finished, "submittedAt" | "startedAt" | "e
   readonly blame: string | undefined;
   readonly files: readonly string[];
   /** The run that decided it. Several tickets may share one. */
-  readonly run: { id: string; site: string; command: string | undefined; ms: number } | null;
+  readonly run: {
+    id: string;
+    site: string;
+    /** The same for the containers of one host. */
+    host?: string | undefined;
+    wasHostFull?: boolean | undefined;
+    command: string | undefined;
+    ms: number;
+  } | null;
   /** That run skipped checks which `try` had passed, so its length says nothing about them. */
   readonly hasReusedPass: boolean;
   readonly otherRuns: readonly PastRun[] | undefined;
@@ -49,6 +57,8 @@ function runOf({ result: { message }, startedAt, endedAt }: Finished): Attempt["
   return {
     id: run ? `${run.machine} ${run.id} ${run.commit}` : String(message.ticket),
     site: run?.site ?? run?.machine ?? "",
+    host: run?.kernel,
+    wasHostFull: run?.wasHostFull,
     command: verify?.cmd,
     ms: runLength(message.agentq!),
   };

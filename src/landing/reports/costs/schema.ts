@@ -23,6 +23,10 @@ export const costsSchema = z.object({
     checkMs: z.nullable(ms),
     /** How many machines made the runs that landed a task. */
     machines: count,
+    /** How many containers or state directories made them, if some share a machine. */
+    containers: z.optional(count),
+    /** How many of those runs had a host whose CPUs were mostly full. */
+    runsOnFullHost: z.optional(count),
     /** Set if the host's CI made any of them. */
     hosted: z.optional(z.boolean()),
     /** How many of the tasks had an earlier ticket. */

@@ -213,8 +213,18 @@ function aboutWaits(time: TimeToLand): Finding[] {
   }));
 }
 
-function limitsOf({ machines, hosted }: TimeToLand): string {
+function limitsOf({ machines, containers, runsOnFullHost = 0, hosted }: TimeToLand): string {
   if (hosted) return '"parallel" and "batch" limit how much the host checks at once.';
+  const where = `${containers ? `${containers} containers on ` : ""}${
+    counted(machines, "machine")
+  }`;
+  if (runsOnFullHost > 0) {
+    return `${where} ran those checks, with full CPUs in ${counted(runsOnFullHost, "run")}. ` +
+      'More CPUs, another machine or a cheaper check would help there, and more "jobs" would not.';
+  }
+  if (containers) {
+    return `${where} ran those checks. "parallel" and "batch" limit how much they take at once.`;
+  }
   return machines === 1
     ? 'One machine ran those checks. "jobs" and "parallel" limit how many it runs at once.'
     : `${machines} machines ran those checks. "parallel" and "batch" limit how much they take at once.`;

@@ -48,7 +48,7 @@ export function timeToLand(
     medianMs: median(landings.map(({ ms }) => ms))!,
     longest: { ...longest.name, ms: longest.ms },
     checkMs: median(runs.filter(({ id }) => !reused.has(id)).map(({ ms }) => ms)),
-    machines: sites.size,
+    ...machinesOf(runs),
     ...(sites.has(HOST) && { hosted: true }),
     repeatedTasks: landings.filter(({ shares }) => shares.attempts > 0).length,
     totalMs: sum(landings.map(({ ms }) => ms)),
@@ -60,6 +60,21 @@ export function timeToLand(
       unknown: total("unknown"),
     },
     waitedMs: explainWaits(landings.map(({ wait }) => wait), attempts),
+  };
+}
+
+/** A host gets a new name with each boot, and older landers record none, so each site counts under its last one. */
+function machinesOf(
+  runs: readonly NonNullable<Attempt["run"]>[],
+): { machines: number; containers?: number; runsOnFullHost?: number } {
+  const hosts = new Map<string, string>();
+  for (const { site, host } of runs) hosts.set(site, host ?? hosts.get(site) ?? site);
+  const machines = new Set(hosts.values()).size;
+  const runsOnFullHost = runs.filter(({ wasHostFull }) => wasHostFull).length;
+  return {
+    machines,
+    ...(hosts.size > machines && { containers: hosts.size }),
+    ...(runsOnFullHost > 0 && { runsOnFullHost }),
   };
 }
 

@@ -1,0 +1,64 @@
+/** What a machine keeps outside the checkout, such as a server or a database, is blamed on no task and on no commit. */
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { join } from "node:path";
+import { scenario } from "../harness/scenario.ts";
+import { withWorld } from "../submit/world.ts";
+
+const story = (name, body) => scenario(name, () => withWorld(body));
+
+/** Lands a Makefile whose tests build the program and then run the script. */
+const withTests = (script) => `
+  cat > tests.sh <<'END'
+${script}
+END
+  printf 'test:\\n\\t@cc -o app *.c && sh tests.sh\\n' > Makefile
+  agentq submit -m Tests`;
+
+story("a busy port earns a control run, and the hint lands the task", async ({ ada, files }) => {
+  const refusal = await ada(
+    `${
+      withTests(`! test -e ~/server || { echo 'Error: listen EADDRINUSE 127.0.0.1:5173'; exit 1; }
+        ! test -e bad || { echo 'connect: connection refused'; exit 1; }`)
+    }
+    touch ~/server; save One one; agentq submit`,
+    1,
+  );
+  assert.match(refusal, /now fails it there.*\n.*Look at that machine first/);
+  assert.doesNotMatch(refusal, /Please repair|Before you repair/);
+  const [, command] = /once that machine is in order, run (.*)/.exec(refusal);
+  await ada(`rm ~/server; ${command}`);
+  assert.ok(files().includes("one"));
+
+  await ada("save Bad bad; agentq submit", 1);
+  assert.equal((await ada.json("wait")).results[0].blame, "ticket");
+});
+
+story("a failure where the commit has passed names the tasks refused there", async ({ ada }) => {
+  await ada(
+    `${withTests("! test -e ~/migrated && ! { test -e bad && touch ~/migrated; }")}
+    save 'Add sizes' bad; agentq submit`,
+    1,
+  );
+  const refusal = await ada("agentq start; save One one; agentq submit", 1);
+  assert.match(
+    refusal,
+    /may have left something behind:\n +task 1 "Add sizes"\n.*Repair the branch only if/,
+  );
+});
+
+story("a check cannot write the hooks of the clone or of the user", async ({ ada }) => {
+  const install = `hooks=$(git rev-parse --git-path hooks); mkdir -p $hooks
+    echo check > $hooks/pre-push; git config core.hooksPath >> ~/seen || echo unset >> ~/seen`;
+  await ada(`${withTests(install)}
+    mkdir ~/hooks; echo own > ~/hooks/pre-push; echo own > .git/hooks/pre-push
+    git config --global core.hooksPath '~/hooks'; save One one; agentq submit
+    git config core.hooksPath "$PWD/.git/hooks"; save Two two; agentq submit
+    git config core.hooksPath .husky; save Three three; agentq submit`);
+  const read = (...path) => readFileSync(join(...path), "utf8");
+  assert.deepEqual([read(ada.home, "hooks/pre-push"), read(ada.dir, ".git/hooks/pre-push")], [
+    "own\n",
+    "own\n",
+  ]);
+  assert.match(read(ada.home, "seen"), /^unset\n(.*agentq-git\/hooks\n){2}\.husky\n$/);
+});
