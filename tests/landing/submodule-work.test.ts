@@ -18,6 +18,7 @@ function makeParent(): string {
     ".gitignore": "*.tmp\n!kept.o\n",
     "lib/button.js": "source",
     "package.json": "{}",
+    "tools/target/list.py": "source",
   });
   commit(parent, "Parent");
   git(parent, "update-index", "--add", "--cacheinfo", `160000,${head},absent`);
@@ -33,6 +34,9 @@ const CASES: readonly Case[] = [
   ["source below a tracked folder", "lib/", "ui/lib/forms/input.js", "untracked"],
   ["source of a tracked type", "*.js", "ui/forms/input.js", "untracked"],
   ["source that several rules hide", "lib/ *.js /ui/lib/*", "ui/lib/slider.js", "untracked"],
+  ["source in a deeper tracked folder", "target/", "ui/tools/target/new.py", "untracked"],
+  ["source in another deep folder of that name", "target/", "ui/docs/target/new.py", "untracked"],
+  ["a new folder where everything is ignored", "/ui/*", "ui/forms/input.js", "untracked"],
   ["source in a nested submodule", "dist/", "ui/inner/dist/new.c", "untracked"],
   ["a file that the submodule includes again", "*.o", "ui/kept.o", "untracked"],
   ["an edit of an ignored file", "lib/ *.js", "ui/lib/button.js", "edits"],
@@ -41,6 +45,7 @@ const CASES: readonly Case[] = [
   ["an object file", "*.o", "ui/button.o", null],
   ["an object file in a tracked folder", "lib/ *.o", "ui/lib/button.o", null],
   ["a build folder", "build/ lib/", "ui/build/button.js", null],
+  ["a build folder with the name of a deeper tracked one", "target/", "ui/target/built", null],
   ["a build folder by its path", "/ui/out/", "ui/out/built", null],
   ["a rule with an exception for the tracked file", "*.json !package.json", "ui/stats.json", null],
   ["a rule that only matches the parent's folder", "ui/ *.o", "ui/button.o", null],

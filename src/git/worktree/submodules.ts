@@ -23,7 +23,8 @@ export function filesInFolder(files: WorkTree, folder: string): string[] {
 /**
  * Returns a test of whether the repository's rules ignore a file below a submodule's folder. The folder itself is tracked.
  * @param tracked the submodule's files, as paths of this repository. A rule that ignores one of them describes
- *   source there, and not build output, so it does not apply.
+ *   source there, and not build output, so it does not apply. But a tracked `tools/build/` says nothing about a
+ *   `build/` at the submodule's top, where builds write.
  */
 export function ignoresInFolder(
   repository: Repository,
@@ -31,17 +32,20 @@ export function ignoresInFolder(
   folder: string,
   tracked: readonly string[] = [],
 ): (path: string) => boolean {
-  const rules = repositoryIgnores(repository, workTreeFiles(files.root, ".gitignore"));
+  const readRules = () => repositoryIgnores(repository, workTreeFiles(files.root, ".gitignore"));
+  const [rules, topRules] = [readRules(), readRules()];
+  const isAtTop = (path: string): boolean => parentOf(path) === folder;
   function isIgnored(path: string, isDirectory: boolean): boolean {
     if (path === folder) return false;
     return isIgnored(path.slice(0, path.lastIndexOf("/")), true) ||
-      rules.ignores(path, isDirectory);
+      (isAtTop(path) ? topRules : rules).ignores(path, isDirectory);
   }
   const seen = new Set([folder]);
   for (const path of tracked) {
     for (let up = path; !seen.has(up); up = parentOf(up)) {
       seen.add(up);
       rules.dropRulesAgainst(up, up !== path);
+      if (up === path || isAtTop(up)) topRules.dropRulesAgainst(up, up !== path);
     }
   }
   return (path) => isIgnored(path, false);
