@@ -1,36 +1,14 @@
 #!/usr/bin/env node
 /**
- * The `agentq` command of the npm package. It runs cli/main.ts under the Bun that npm installed as an
- * optional dependency, and passes on stdio, signals and the exit code. It needs no install script.
+ * The `agentq` command of the npm package. It runs the bundle under the Bun that npm installed as an optional dependency,
+ * and passes on stdio, signals and the exit code. It needs no install script. Where `prepare` has not run, it uses the
+ * sources. It is CommonJS, because Node loads that sooner than a module.
  */
-import { spawn } from "node:child_process";
-import { existsSync } from "node:fs";
-import { createRequire } from "node:module";
-import { constants, devNull } from "node:os";
-import { dirname, join } from "node:path";
-import { fileURLToPath } from "node:url";
-
-const require = createRequire(import.meta.url);
-
-/** The Bun executables that are installed for this platform, the most suitable one first. */
-function installedBuns() {
-  const { platform, arch } = process;
-  const cpu = arch === "arm64" ? "aarch64" : arch;
-  const os = { win32: "windows", android: "linux" }[platform] ?? platform;
-  const suffixes = { android: ["-android"], linux: ["", "-musl"] }[platform] ?? [""];
-  const file = platform === "win32" ? "bin/bun.exe" : "bin/bun";
-  return [
-    ...suffixes.map((suffix) => [`@oven/bun-${os}-${cpu}${suffix}`, file]),
-    // The install script of the package `bun` moves the executable here.
-    ["bun", "bin/bun.exe"],
-  ].flatMap(([name, file]) => {
-    try {
-      return join(dirname(require.resolve(`${name}/package.json`)), file);
-    } catch {
-      return [];
-    }
-  }).filter((path) => existsSync(path));
-}
+const { spawn } = require("node:child_process");
+const { existsSync } = require("node:fs");
+const { constants, devNull } = require("node:os");
+const { join } = require("node:path");
+const { installedBuns } = require("./buns.js");
 
 function fail(message) {
   console.error(`agentq: ${message}`);
@@ -38,12 +16,13 @@ function fail(message) {
   process.exit(2);
 }
 
+const bundle = join(__dirname, "../dist/bundle/cli/main.js");
 const args = [
   // The current directory is the user's project. Its .env and bunfig.toml are not meant for agentq.
   "--no-env-file",
   `--config=${devNull}`,
   "--no-install",
-  fileURLToPath(new URL("../cli/main.ts", import.meta.url)),
+  existsSync(bundle) ? bundle : join(__dirname, "../cli/main.ts"),
   ...process.argv.slice(2),
 ];
 let child;
@@ -60,5 +39,7 @@ function start([bun, ...others]) {
 }
 
 // Ctrl-C reaches both processes. agentq counts a repeat within half a second as the same signal.
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) process.on(signal, () => child.kill(signal));
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP"]) {
+  process.on(signal, () => child.kill(signal));
+}
 start(installedBuns());

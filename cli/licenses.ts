@@ -45,6 +45,15 @@ const CREDITS = `agentq implements three published designs:
 
 /** @param root the directory of agentq's package.json, with its dependencies installed */
 export function collectNotices(root: string, sources: NoticeSources = {}): string {
+  return [
+    packageNotice(root),
+    section("Credits", CREDITS),
+    ...new Set([...runtimeNotices(root, sources), ...libraryNotices(root)]),
+  ].join("\n");
+}
+
+/** The notices of the packages whose code a build includes. */
+export function libraryNotices(root: string): string[] {
   const libraries = [...dependenciesOf(root)].map((path) =>
     packageNotice(path, sourceNotices(path))
   );
@@ -54,9 +63,5 @@ export function collectNotices(root: string, sources: NoticeSources = {}): strin
       ? packageNotice(path)
       : section(`${name} ${manifestOf(root).devDependencies![name]}`, notInstalled(name));
   });
-  return [
-    packageNotice(root),
-    section("Credits", CREDITS),
-    ...new Set([...runtimeNotices(root, sources), ...[...libraries, ...inlined].sort()]),
-  ].join("\n");
+  return [...new Set([...libraries, ...inlined].sort())];
 }

@@ -56,7 +56,8 @@ const ELSEWHERE =
 
 /** Looks up the output for the arguments of a `status` command. Null if it cannot be cached. */
 export function statusCache(argv: readonly string[]): StatusCache | null {
-  if (process.geteuid === undefined || !isCompiled()) return null;
+  const program = builtProgram();
+  if (process.geteuid === undefined || program === null) return null;
   if (argv.some((word) => /^--(?:repo|state)(?:=|$)/.test(word))) return null;
   const { env } = process;
   const relevant = Object.keys(env).filter((name) => RELEVANT.test(name)).sort();
@@ -76,6 +77,7 @@ export function statusCache(argv: readonly string[]): StatusCache | null {
   if (!isPlainPath(state)) return null;
   const key = digest([
     VERSION,
+    program,
     process.geteuid(),
     directory,
     argv,
@@ -91,7 +93,7 @@ export function statusCache(argv: readonly string[]): StatusCache | null {
     output: same ? before.output : null,
     keep(used, list, output) {
       if (used !== state) return;
-      const inputs: Input[] = [["file", process.execPath], ...list];
+      const inputs: Input[] = [["file", program], ...list];
       const after = digest(readInputs(inputs));
       const unchanged = before !== null && values === after &&
         JSON.stringify(before.inputs) === JSON.stringify(inputs);
@@ -105,9 +107,11 @@ function isPlainPath(path: string): boolean {
   return path.startsWith("/") && !/\/(?:\.{0,2})(?:\/|$)/.test(path);
 }
 
-/** When agentq runs from source, the cache would not notice a change to the code. */
-function isCompiled(): boolean {
-  return (process.argv[1] ?? "").startsWith("/$bunfs/");
+/** The binary, or the entry of the npm package's bundle. Null for the sources, in which the cache would not notice a change. */
+function builtProgram(): string | null {
+  const script = process.argv[1] ?? "";
+  if (script.startsWith("/$bunfs/")) return process.execPath;
+  return script.endsWith("/dist/bundle/cli/main.js") ? script : null;
 }
 
 const digest = (values: readonly unknown[]): string => hash("sha256", JSON.stringify(values));

@@ -1,14 +1,15 @@
 /**
- * Builds dist/lib, the library as JavaScript with declarations. Deno needs it, because it does not strip
- * types inside node_modules. Bun and the `agentq` command use the TypeScript source.
+ * Builds dist/bundle for the `agentq` command, and dist/lib, the library as JavaScript with declarations. Node and Deno
+ * need that, because they do not strip types inside node_modules. Bun imports the TypeScript source.
  *
  * This is the package's `prepare` script, the only one that npm runs for a git dependency. It runs under
  * Node, since Bun's install script may not have run.
  */
-import { execFileSync } from "node:child_process";
+import { execFileSync, spawnSync } from "node:child_process";
 import fs from "node:fs";
 import { join } from "node:path";
 import { fileURLToPath } from "node:url";
+import { installedBuns } from "../bin/buns.js";
 
 // `npm ci` in a checkout needs no build. A git install has built it with its own `npm install` by now.
 if (process.env.npm_command === "ci") process.exit(0);
@@ -21,6 +22,18 @@ if (!fs.existsSync(TSC)) {
     "TypeScript is not installed, so the library was not built for Deno. Run npm ci first.",
   );
   process.exit(process.env.npm_command === "pack" ? 1 : 0);
+}
+
+// A bundle that stayed in a checkout would hide later changes of the sources. `postpack` removes that of `npm pack`.
+const isPacking = ["pack", "publish"].includes(process.env.npm_command);
+if (isPacking || process.env.INIT_CWD !== process.cwd()) {
+  const bun = installedBuns().find((path) => spawnSync(path, ["--version"]).status === 0);
+  if (bun) {
+    execFileSync(bun, ["scripts/bundle.ts"], { stdio: ["ignore", 2, 2] });
+  } else {
+    console.error("Bun is not installed, so the command was not bundled. Run npm ci first.");
+    if (isPacking) process.exit(1);
+  }
 }
 
 const OUT = "dist/lib";
