@@ -51,7 +51,7 @@ const compilerOptions = {
 };
 fs.writeFileSync(
   project,
-  JSON.stringify({ compilerOptions, include: ["../../mod.ts", "../../src"] }),
+  JSON.stringify({ compilerOptions, include: ["../../mod.ts", "../../src", "../../released"] }),
 );
 execFileSync(process.execPath, [TSC, "-p", project], {
   stdio: ["ignore", 2, 2],

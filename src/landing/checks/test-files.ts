@@ -11,6 +11,3 @@ export const hasTestName = (path: string): boolean => SOURCE.test(path) && TEST_
 /** Also true of any source file in a folder of tests, which may be a helper. */
 export const isTestFile = (path: string): boolean =>
   hasTestName(path) || SOURCE.test(path) && TEST_FOLDER.test(path);
-
-/** @deprecated A name does not say whether a check runs the file. Use `hasTestName`. */
-export const isOrdinaryTest = (path: string): boolean => hasTestName(path);

@@ -1,1 +1,0 @@
-export * from "../../../landing/call/context.ts";

@@ -1,1 +1,0 @@
-export * from "../../../../landing/submission/conclude/cleanup.ts";

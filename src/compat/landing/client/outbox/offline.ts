@@ -1,1 +1,0 @@
-export * from "../../../../landing/submission/deliver/offline.ts";

@@ -1,1 +1,0 @@
-export * from "../../../landing/call/slow-origin.ts";

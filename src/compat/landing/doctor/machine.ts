@@ -1,1 +1,0 @@
-export * from "../../../landing/client/doctor/machine.ts";

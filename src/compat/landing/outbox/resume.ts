@@ -1,2 +1,0 @@
-export * from "../../../landing/submit/resume.ts";
-export { recentTicket, ticketOf, unnotedTicket } from "../../../landing/submit/find-ticket.ts";

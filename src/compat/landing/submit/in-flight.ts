@@ -1,1 +1,0 @@
-export * from "../../../landing/outbox/in-flight.ts";

@@ -1,1 +1,0 @@
-export * from "../../../landing/storage/private-repository.ts";

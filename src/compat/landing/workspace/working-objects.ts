@@ -1,1 +1,0 @@
-export * from "../../../landing/storage/working-objects.ts";
