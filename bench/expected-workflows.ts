@@ -12,8 +12,8 @@ import { execFileSync } from "node:child_process";
 import { resolve } from "node:path";
 import { parseArgs } from "node:util";
 import { openObjectStore } from "../src/git/objects/odb.ts";
-import { readCiFiles } from "../src/landing/hosts/expected/files.ts";
-import { eventsThatStart, type Proposal } from "../src/landing/hosts/expected/workflows.ts";
+import { readCiFiles } from "../src/landing/lander/hosts/expected/files.ts";
+import { eventsThatStart, type Proposal } from "../src/landing/lander/hosts/expected/workflows.ts";
 
 type Filters = Partial<Record<string, string[]>>;
 type Events = Partial<Record<string, Filters>>;

@@ -16,7 +16,7 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { parseArgs } from "node:util";
 import { openObjectStore } from "../src/git/objects/odb.ts";
-import { describeFinding, findingsIn } from "../src/landing/secrets/findings.ts";
+import { describeFinding, findingsIn } from "../src/landing/clone/guard/findings.ts";
 import { agentq, median, plainEnv, root } from "./lib/beside.ts";
 
 const { values, positionals } = parseArgs({
@@ -73,7 +73,7 @@ function submitter(work: string, guard: string): () => Cost {
   execFileSync("git", ["clone", origin, cwd], { env, stdio: "pipe" });
   commit("agentq.json", JSON.stringify({ verify: [{ run: "true" }], secrets: { guard } }));
   git("push", "origin", "HEAD:main");
-  const source = readFileSync(join(root, "src/landing/runs/output.ts"), "utf8")
+  const source = readFileSync(join(root, "src/landing/checks/runs/output.ts"), "utf8")
     .repeat(20).slice(0, 20_000);
   let count = 0;
   return () => {

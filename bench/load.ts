@@ -22,7 +22,7 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
-import { requiresAtLeast } from "../src/landing/checks/requires.ts";
+import { requiresAtLeast } from "../src/landing/settings/requires.ts";
 import { median } from "./lib/beside.ts";
 import { type Conflicts, simulateConflicts } from "./lib/conflicts.ts";
 import { simulateOutage } from "./lib/outage.ts";

@@ -1,8 +1,8 @@
 /** Builds a command from a function that calls the client. */
 import { fstatSync } from "node:fs";
 import { AgentqError, isAgentqError } from "../src/errors.ts";
-import { type Client, createClient } from "../src/landing/client/mod.ts";
-import type { ResultDocument } from "../src/landing/client/schemas.ts";
+import { type Client, createClient } from "../src/landing/client/commands/mod.ts";
+import type { ResultDocument } from "../src/landing/client/commands/schemas.ts";
 import { whenWaiting } from "../src/platform/waiting.ts";
 import { sourceOf } from "./args/settings.ts";
 import { type CommandModule, type Flags, GLOBAL_FLAGS } from "./args/spec.ts";

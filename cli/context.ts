@@ -4,7 +4,7 @@ import {
   createContext as createClientContext,
   type RepositoryOpener,
   type Settings,
-} from "../src/landing/call/context.ts";
+} from "../src/landing/client/call/context.ts";
 import type { Input } from "../src/platform/fs/inputs.ts";
 import { escapeTerminal, safeJson } from "./output/escape.ts";
 import { createProgress, type Progress } from "./output/progress.ts";

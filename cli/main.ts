@@ -28,10 +28,12 @@ if (
   process.exitCode = codeAfterOutput(0);
   settleStderr();
 } else if (argv.length === 1 && argv[0] === RUN_ARGUMENT) {
-  process.exit(await (await import("../src/landing/runs/run-process.ts")).runDetached());
+  process.exit(await (await import("../src/landing/checks/runs/run-process.ts")).runDetached());
 } else if (argv.length === 1 && argv[0] === WAITER_ARGUMENT) {
   declareCommand();
-  process.exit(await (await import("../src/landing/submission/background/process.ts")).runWaiter());
+  process.exit(
+    await (await import("../src/landing/client/submission/background/process.ts")).runWaiter(),
+  );
 } else if (argv.length === 3 && argv[0] === SELF_TEST_ARGUMENT) {
   await (await import("./commands/self-test/store.ts")).enqueueUpTo(argv[1]!, argv[2]!);
 } else {

@@ -7,11 +7,15 @@
  * is treated like SIGPIPE. Exit codes 130, 143, 129 and 141 follow the shell convention. A command that had already
  * finished its work reports its usual result and exit code.
  */
-import { queueFlagsOf } from "../src/landing/client/presentation.ts";
+import { queueFlagsOf } from "../src/landing/client/commands/presentation.ts";
 import { spell, withCallerFlags } from "../src/advice/spell.ts";
 import { AgentqError } from "../src/errors.ts";
 import { type GitConfig, openConfig } from "../src/git/config/config.ts";
-import { cloneOrConfig, repositoryOpener, submissionInDoubt } from "../src/landing/call/context.ts";
+import {
+  cloneOrConfig,
+  repositoryOpener,
+  submissionInDoubt,
+} from "../src/landing/client/call/context.ts";
 import { withHome } from "../src/platform/fs/directory.ts";
 import { expectMuchWork } from "../src/platform/jit.ts";
 import { isHangupDeadly } from "../src/platform/process/hangup.ts";

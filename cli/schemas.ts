@@ -1,6 +1,6 @@
 /** Every `--json` document's schema, by its name: what `agentq schema` prints and docs/schemas holds. */
 import * as z from "zod/mini";
-import { branchConfigSchema, CONFIG_FILE } from "../src/landing/checks/branch-config.ts";
+import { branchConfigSchema, CONFIG_FILE } from "../src/landing/settings/branch-config.ts";
 import {
   doctorDocument,
   LANDING_DOCUMENTS,
@@ -8,7 +8,7 @@ import {
   SETUP_DOCUMENTS,
   TASK_DOCUMENTS,
   WORKING_COPY_DOCUMENTS,
-} from "../src/landing/client/schemas.ts";
+} from "../src/landing/client/commands/schemas.ts";
 import { mergeDocument } from "../src/merge/merge-pair.ts";
 import { withDescriptions } from "./fields/mod.ts";
 import type { JsonSchema } from "./fields/paths.ts";

@@ -1,7 +1,7 @@
 /** Errors and hints about the state directory. */
 import { AgentqError, isAgentqError } from "../src/errors.ts";
 
-export { stateOption } from "../src/landing/call/context.ts";
+export { stateOption } from "../src/landing/client/call/context.ts";
 
 const CANNOT_CREATE: readonly unknown[] = ["EACCES", "EPERM", "EROFS", "ENOTDIR", "ENOENT"];
 

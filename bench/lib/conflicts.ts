@@ -3,17 +3,17 @@
  * takes two minutes. Refusals and forecasts come from agentq's own code. The steps of the agent are a model of what
  * `submit` prints.
  */
-import { numberOf, type TicketEntry } from "../../src/landing/chain/chain.ts";
-import { hasResult } from "../../src/landing/chain/early.ts";
-import type { Result } from "../../src/landing/chain/messages.ts";
-import { ticketsFrom } from "../../src/landing/chain/read-ahead.ts";
-import { REASONS } from "../../src/landing/chain/reasons.ts";
-import { readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import { forecast } from "../../src/landing/lander/early/doomed.ts";
-import { refuseEarly } from "../../src/landing/lander/early/refuse.ts";
-import { createSession } from "../../src/landing/lander/session.ts";
-import { readControl } from "../../src/landing/lease/control.ts";
-import { createAssembler } from "../../src/landing/train/assembler.ts";
+import { numberOf, type TicketEntry } from "../../src/landing/queue/chain/chain.ts";
+import { hasResult } from "../../src/landing/queue/chain/early.ts";
+import type { Result } from "../../src/landing/queue/chain/messages.ts";
+import { ticketsFrom } from "../../src/landing/queue/chain/read-ahead.ts";
+import { REASONS } from "../../src/landing/queue/chain/reasons.ts";
+import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
+import { forecast } from "../../src/landing/lander/loop/early/doomed.ts";
+import { refuseEarly } from "../../src/landing/lander/loop/early/refuse.ts";
+import { createSession } from "../../src/landing/lander/loop/session.ts";
+import { readControl } from "../../src/landing/queue/lease/control.ts";
+import { createAssembler } from "../../src/landing/lander/train/assembler.ts";
 import { BRANCH } from "../../tests/landing/train/fleet.ts";
 import { generator } from "../../tests/landing/world.ts";
 import { createSimulation, type Queued } from "./simulated-fleet.ts";

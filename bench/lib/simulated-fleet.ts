@@ -4,13 +4,13 @@
  * of the chains' entries, so they make fewer reads than real ones.
  */
 import assert from "node:assert/strict";
-import type { TicketEntry } from "../../src/landing/chain/chain.ts";
-import type { Result } from "../../src/landing/chain/messages.ts";
-import { type Queue, readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import type { DutyOptions } from "../../src/landing/lander/lander-options.ts";
-import { waitForTicket } from "../../src/landing/lander/wait-for-ticket.ts";
-import { createLockReservation } from "../../src/landing/lease/reservation.ts";
-import { initialSettings } from "../../src/landing/setup/initial-settings.ts";
+import type { TicketEntry } from "../../src/landing/queue/chain/chain.ts";
+import type { Result } from "../../src/landing/queue/chain/messages.ts";
+import { type Queue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
+import type { DutyOptions } from "../../src/landing/lander/loop/lander-options.ts";
+import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
+import { createLockReservation } from "../../src/landing/queue/lease/reservation.ts";
+import { initialSettings } from "../../src/landing/setup/init/initial-settings.ts";
 import type { Clock } from "../../src/platform/clock.ts";
 import { failsRequired } from "../../tests/landing/train/machine.ts";
 import { BRANCH, createFleet } from "../../tests/landing/train/fleet.ts";

@@ -25,6 +25,8 @@ export async function resolveRepeats(
 }
 
 async function joinsMessages(context: Context): Promise<boolean> {
-  const { isEnabled, requirementOfClone } = await import("../../src/landing/client/diagnosis.ts");
+  const { isEnabled, requirementOfClone } = await import(
+    "../../src/landing/client/commands/diagnosis.ts"
+  );
   return isEnabled(requirementOfClone(context.repository()), "messageParagraphs");
 }

@@ -1,7 +1,7 @@
 /** `agentq approve TICKET` */
 import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
-import type { Review } from "../../src/landing/client/mod.ts";
+import type { Review } from "../../src/landing/client/commands/mod.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command, EXIT, ticketOrTask } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";

@@ -1,6 +1,6 @@
 /** `agentq commit -m MSG [--amend] [PATH…]` */
 import { isAbsolute, relative, resolve } from "node:path";
-import { addedAndDeleted } from "../../src/landing/client/presentation.ts";
+import { addedAndDeleted } from "../../src/landing/client/commands/presentation.ts";
 import { currentDirectory } from "../../src/platform/fs/directory.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";

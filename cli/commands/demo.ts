@@ -5,7 +5,7 @@
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import type { ResultDocument, StatusDocument } from "../../src/landing/client/schemas.ts";
+import type { ResultDocument, StatusDocument } from "../../src/landing/client/commands/schemas.ts";
 import { writingTo } from "../../src/platform/fs/durable.ts";
 import { shell } from "../../src/platform/process/shell.ts";
 import type { Context } from "../context.ts";

@@ -1,5 +1,5 @@
 /** `agentq diff [--stat] [--outgoing]` */
-import type { DiffDocument } from "../../src/landing/client/schemas.ts";
+import type { DiffDocument } from "../../src/landing/client/commands/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine, escapeTerminal } from "../output/escape.ts";

@@ -1,7 +1,7 @@
 /** `agentq init` */
 import { spell } from "../../src/advice/spell.ts";
-import { isEnabled, requirementOfClone } from "../../src/landing/client/diagnosis.ts";
-import type { InitDocument } from "../../src/landing/client/schemas.ts";
+import { isEnabled, requirementOfClone } from "../../src/landing/client/commands/diagnosis.ts";
+import type { InitDocument } from "../../src/landing/client/commands/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";

@@ -1,10 +1,10 @@
 /** The landing queue's commands. Each passes its flags to the client, prints the result and returns an exit code. */
-import { taskOrTicketName } from "../../src/landing/client/presentation.ts";
+import { taskOrTicketName } from "../../src/landing/client/commands/presentation.ts";
 import { spell } from "../../src/advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import { stateFlags } from "../../src/landing/call/context.ts";
-import type { CallOptions, Client } from "../../src/landing/client/mod.ts";
-import type { ResultDocument } from "../../src/landing/client/schemas.ts";
+import { stateFlags } from "../../src/landing/client/call/context.ts";
+import type { CallOptions, Client } from "../../src/landing/client/commands/mod.ts";
+import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command, EXIT, ticketOrCommit, ticketOrTask } from "../client-command.ts";

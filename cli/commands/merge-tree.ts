@@ -4,7 +4,7 @@ import { withLazyFetch } from "../../src/git/objects/lazy-fetch.ts";
 import { promisorOf } from "../../src/git/objects/missing-blobs.ts";
 import { shownPath, shownSentence } from "../../src/git/paths/path-quote.ts";
 import { serverOf } from "../../src/git/transport/origin.ts";
-import { openReportingOrigin, originUrlOrNull } from "../../src/landing/call/context.ts";
+import { openReportingOrigin, originUrlOrNull } from "../../src/landing/client/call/context.ts";
 import { pairMerger, toFailedMerge, toMergeDocument } from "../../src/merge/merge-pair.ts";
 import { byNameResolver } from "../../src/merge/names/merge-by-name.ts";
 import type { ConflictResolver, MergeResult } from "../../src/merge/types.ts";

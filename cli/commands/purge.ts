@@ -1,7 +1,7 @@
 /** `agentq purge [--apply]`: purges the landing queue of a branch, and then the job queues in the same origin. */
 import { spell } from "../../src/advice/spell.ts";
 import { isAgentqError } from "../../src/errors.ts";
-import type { PurgeDocument } from "../../src/landing/client/schemas.ts";
+import type { PurgeDocument } from "../../src/landing/client/commands/schemas.ts";
 import { originBackend } from "../../src/queuefs/backends/origin/backend.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";

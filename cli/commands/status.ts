@@ -1,6 +1,6 @@
 /** `agentq status` */
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import type { ResultDetails } from "../../src/landing/client/mod.ts";
+import type { ResultDetails } from "../../src/landing/client/commands/mod.ts";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command, ticketOrTask } from "../client-command.ts";
 import { describeSubmissions } from "../output/status-own.ts";

@@ -2,7 +2,7 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import { submissionsDirectory, withRemedy } from "../../src/landing/outbox/submissions.ts";
+import { submissionsDirectory, withRemedy } from "../../src/landing/clone/outbox/submissions.ts";
 import { absolutePath } from "../../src/platform/fs/directory.ts";
 import { initStore, openStore, unlockStore } from "../../src/store/mod.ts";
 import { shellWord } from "../../src/platform/process/shell-word.ts";

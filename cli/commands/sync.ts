@@ -1,6 +1,6 @@
 /** `agentq sync [--abort | --discard | --set-aside COMMIT…]` */
-import { taskOrTicketName } from "../../src/landing/client/presentation.ts";
-import type { SyncDocument } from "../../src/landing/client/schemas.ts";
+import { taskOrTicketName } from "../../src/landing/client/commands/presentation.ts";
+import type { SyncDocument } from "../../src/landing/client/commands/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";

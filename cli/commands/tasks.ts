@@ -1,6 +1,6 @@
 /** `start`, `reopen`, `abandon`, and `wait` without a ticket. */
-import type { Client } from "../../src/landing/client/mod.ts";
-import type { TaskDocument } from "../../src/landing/client/schemas.ts";
+import type { Client } from "../../src/landing/client/commands/mod.ts";
+import type { TaskDocument } from "../../src/landing/client/commands/schemas.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command, EXIT, ticketNumber } from "../client-command.ts";
 import { describeMove, describeWait } from "../output/tasks.ts";

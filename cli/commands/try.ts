@@ -1,5 +1,5 @@
 /** `agentq try` */
-import type { Client } from "../../src/landing/client/mod.ts";
+import type { Client } from "../../src/landing/client/commands/mod.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";

@@ -3,7 +3,7 @@
  * so a limit in bytes holds for every tokenizer and language.
  */
 import { Buffer } from "node:buffer";
-import { shortenLog } from "../../src/landing/client/presentation.ts";
+import { shortenLog } from "../../src/landing/client/commands/presentation.ts";
 
 export const MAX_DOCUMENT_BYTES = 18_000;
 export const MAX_NOTICE_BYTES = 1_800;

@@ -4,8 +4,8 @@ import { Buffer } from "node:buffer";
 // The SDK needs the full build of zod, whose schemas can describe themselves as JSON Schema.
 import * as z from "zod";
 import { AgentqError } from "../../src/errors.ts";
-import type { Client, ClientOptions } from "../../src/landing/client/mod.ts";
-import type { ResultDocument } from "../../src/landing/client/schemas.ts";
+import type { Client, ClientOptions } from "../../src/landing/client/commands/mod.ts";
+import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import type { Flags } from "../args/spec.ts";
 import { excerpt, MAX_LINES } from "../output/short.ts";
 

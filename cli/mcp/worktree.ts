@@ -4,7 +4,7 @@ import { isAbsolute } from "node:path";
 import { AgentqError } from "../../src/errors.ts";
 import type { Repository } from "../../src/git/repository/repository.ts";
 import { userWorktrees } from "../../src/git/repository/user-worktrees.ts";
-import { repositoryOpener } from "../../src/landing/call/context.ts";
+import { repositoryOpener } from "../../src/landing/client/call/context.ts";
 
 export interface Worktree {
   /** Its top directory. Null for a server that has only a remote's URL. */

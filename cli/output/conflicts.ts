@@ -5,8 +5,8 @@ import {
   type ExplainedConflict,
   quoteTitle,
   splitConflicts,
-} from "../../src/landing/client/presentation.ts";
-import type { ResultDocument } from "../../src/landing/client/schemas.ts";
+} from "../../src/landing/client/commands/presentation.ts";
+import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import { escapeLine } from "./escape.ts";
 
 const MAX_FILES = 50;

@@ -1,7 +1,7 @@
 /** What `init` says about tests, lint, types and build: required, left out and why, or not found. */
 import { spell } from "../../src/advice/spell.ts";
-import type { InitDocument } from "../../src/landing/client/schemas.ts";
-import { KINDS } from "../../src/landing/client/presentation.ts";
+import type { InitDocument } from "../../src/landing/client/commands/schemas.ts";
+import { KINDS } from "../../src/landing/client/commands/presentation.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
 import { escapeLine } from "./escape.ts";
 

@@ -4,7 +4,7 @@ import { escapeLine, escapeTerminal, safeJson } from "./escape.ts";
 import { withoutCredentials } from "./redact.ts";
 import { outputFault, writeErr, writeError, writeOut } from "./write.ts";
 
-export { toAgentqError } from "../../src/landing/call/context.ts";
+export { toAgentqError } from "../../src/landing/client/call/context.ts";
 
 /** Escapes newlines and tabs in the values of `details`, so that a path cannot pass for a line of agentq's output. */
 function pathsOnOneLine(text: string, details: Record<string, unknown> | undefined): string {

@@ -1,5 +1,5 @@
 /** A regular line in a pipe, for programs that end a silent command. Gemini CLI does so after five minutes. */
-import type { ProgressEvent } from "../../src/landing/client/mod.ts";
+import type { ProgressEvent } from "../../src/landing/client/commands/mod.ts";
 
 const EVERY_MINUTES = 2;
 const MAX_ACTIVITY_LENGTH = 120;

@@ -16,12 +16,12 @@ import {
   splitReport,
   type UnconfirmedFailure,
   wordForReason,
-} from "../../src/landing/client/presentation.ts";
+} from "../../src/landing/client/commands/presentation.ts";
 import type {
   DoctorDocument,
   FlushDocument,
   ResultDocument,
-} from "../../src/landing/client/schemas.ts";
+} from "../../src/landing/client/commands/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { excerpt, failureExcerpt, fold } from "./short.ts";

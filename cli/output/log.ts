@@ -1,10 +1,10 @@
 /** The text output of `log`. */
-import type { ResultDocument } from "../../src/landing/client/schemas.ts";
+import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import {
   type TaskStatusDocument,
   WITHDRAWAL,
   wordForReason,
-} from "../../src/landing/client/presentation.ts";
+} from "../../src/landing/client/commands/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { short } from "./landing.ts";

@@ -1,5 +1,5 @@
 /** The list of open tasks in `status` and `wait --all`: one row for each, under a heading that says what it needs. */
-import type { TaskStatusDocument } from "../../src/landing/client/presentation.ts";
+import type { TaskStatusDocument } from "../../src/landing/client/commands/presentation.ts";
 import { formatDuration, widthOf } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { fittedTable, shortAge } from "./table.ts";

@@ -1,6 +1,6 @@
 /** Describes the results of `scrub` and `purge`. */
 import { shownPath } from "../../src/git/paths/path-quote.ts";
-import type { PurgeDocument, ScrubDocument } from "../../src/landing/client/schemas.ts";
+import type { PurgeDocument, ScrubDocument } from "../../src/landing/client/commands/schemas.ts";
 
 const MAX_LISTED = 10;
 

@@ -4,8 +4,8 @@
  * Progress updates and the output of checks are dropped. The first notices and warnings are printed at once. Later ones
  * are held until the result shows how many lines are left.
  */
-import type { ProgressEvent } from "../../src/landing/client/mod.ts";
-import { MACHINE_IS_BUSY, shortenLog } from "../../src/landing/client/presentation.ts";
+import type { ProgressEvent } from "../../src/landing/client/commands/mod.ts";
+import { MACHINE_IS_BUSY, shortenLog } from "../../src/landing/client/commands/presentation.ts";
 import type { Progress } from "./progress.ts";
 
 export const MAX_LINES = { success: 10, failure: 60 } as const;

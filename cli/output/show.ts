@@ -5,13 +5,13 @@ import type {
   ResultDocument,
   ShowCommitDocument,
   ShowDocument,
-} from "../../src/landing/client/schemas.ts";
+} from "../../src/landing/client/commands/schemas.ts";
 import {
   describeDecision,
   HOST,
   splitReport,
   wordForReason,
-} from "../../src/landing/client/presentation.ts";
+} from "../../src/landing/client/commands/presentation.ts";
 import { escapeLine } from "./escape.ts";
 import { describeResult, flagsNote } from "./landing.ts";
 import { describeFate, remarksOn } from "./task-status.ts";

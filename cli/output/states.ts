@@ -1,6 +1,6 @@
 /** The words for what a task's document leaves out: the stages of a queued ticket, and what only its clone knows. */
-import type { StatusDocument } from "../../src/landing/client/schemas.ts";
-import { wordForReason } from "../../src/landing/client/presentation.ts";
+import type { StatusDocument } from "../../src/landing/client/commands/schemas.ts";
+import { wordForReason } from "../../src/landing/client/commands/presentation.ts";
 
 export type Stage = StatusDocument["tickets"][number]["stage"];
 

@@ -3,8 +3,8 @@ import {
   hostOfMachine,
   refusalsWithoutWithdrawn,
   summarize,
-} from "../../src/landing/client/presentation.ts";
-import type { StatsDocument } from "../../src/landing/client/schemas.ts";
+} from "../../src/landing/client/commands/presentation.ts";
+import type { StatsDocument } from "../../src/landing/client/commands/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { label } from "../../src/queuefs/metrics.ts";
 import { escapeLine } from "./escape.ts";

@@ -1,7 +1,7 @@
 /** The end of `status`: this worktree's tasks, and this machine's other submissions. */
-import { taskOrTicketName } from "../../src/landing/client/presentation.ts";
+import { taskOrTicketName } from "../../src/landing/client/commands/presentation.ts";
 import { spell } from "../../src/advice/spell.ts";
-import type { StatusDocument, TaskSummary } from "../../src/landing/client/schemas.ts";
+import type { StatusDocument, TaskSummary } from "../../src/landing/client/commands/schemas.ts";
 import { escapeLine } from "./escape.ts";
 import { short } from "./landing.ts";
 import { wordForTask } from "./states.ts";

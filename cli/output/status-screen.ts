@@ -1,5 +1,5 @@
 /** The live view of `status --watch`, on the terminal's alternate screen. */
-import type { StatusDocument } from "../../src/landing/client/schemas.ts";
+import type { StatusDocument } from "../../src/landing/client/commands/schemas.ts";
 import { escapeLine } from "./escape.ts";
 import { describeTaskResults } from "./log.ts";
 import { describeTasks } from "./status-tasks.ts";

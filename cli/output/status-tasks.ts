@@ -5,8 +5,8 @@ import {
   liveRuns,
   slowRunAhead,
   timeLeft,
-} from "../../src/landing/client/presentation.ts";
-import type { StatusDocument } from "../../src/landing/client/schemas.ts";
+} from "../../src/landing/client/commands/presentation.ts";
+import type { StatusDocument } from "../../src/landing/client/commands/schemas.ts";
 import { describeRows, stoppedRows, type TaskRow } from "./open-tasks.ts";
 import { type Stage, STAGE_WORDS } from "./states.ts";
 

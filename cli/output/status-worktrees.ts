@@ -1,6 +1,6 @@
 /** The text output of `status --worktrees`. */
 import { shownPath } from "../../src/git/paths/path-quote.ts";
-import type { WorktreesDocument } from "../../src/landing/client/schemas.ts";
+import type { WorktreesDocument } from "../../src/landing/client/commands/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { describeTask } from "./status-own.ts";

@@ -1,6 +1,6 @@
 /** The text output of `status`. Times come from other machines' clocks, so they only inform people. */
 import { spell } from "../../src/advice/spell.ts";
-import type { StatusDocument } from "../../src/landing/client/schemas.ts";
+import type { StatusDocument } from "../../src/landing/client/commands/schemas.ts";
 import {
   asSlowRun,
   describeAsked,
@@ -8,7 +8,7 @@ import {
   describeWindow,
   liveRuns,
   taskOrTicketName,
-} from "../../src/landing/client/presentation.ts";
+} from "../../src/landing/client/commands/presentation.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { short, slowRunLines, unconfirmedLines } from "./landing.ts";

@@ -1,5 +1,5 @@
 /** The text of a task's document. */
-import type { TaskStatusDocument } from "../../src/landing/client/presentation.ts";
+import type { TaskStatusDocument } from "../../src/landing/client/commands/presentation.ts";
 import { escapeLine } from "./escape.ts";
 import { short } from "./landing.ts";
 

@@ -3,8 +3,8 @@ import type {
   ResultDocument,
   TaskDocument,
   WaitDocument,
-} from "../../src/landing/client/schemas.ts";
-import { taskOrTicketName } from "../../src/landing/client/presentation.ts";
+} from "../../src/landing/client/commands/schemas.ts";
+import { taskOrTicketName } from "../../src/landing/client/commands/presentation.ts";
 import { escapeLine } from "./escape.ts";
 import { describeResult, type Layout } from "./landing.ts";
 import { describeRows, stoppedRows } from "./open-tasks.ts";

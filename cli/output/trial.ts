@@ -1,6 +1,6 @@
 /** What `init --try` prints about its run, and a landing about its new checks. */
-import type { StepResult } from "../../src/landing/client/presentation.ts";
-import type { InitDocument, ResultDocument } from "../../src/landing/client/schemas.ts";
+import type { StepResult } from "../../src/landing/client/commands/presentation.ts";
+import type { InitDocument, ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { failureExcerpt, fold } from "./short.ts";

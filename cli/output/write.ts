@@ -75,7 +75,7 @@ const onFirstWrite = new Map<1 | 2, () => void>();
 export async function recordOutputFiles(kind: "report" | "document"): Promise<void> {
   for (const fd of [1, 2] as const) {
     if (!isFile(fd)) continue;
-    const { loadOutputRecords } = await import("../../src/landing/client/presentation.ts");
+    const { loadOutputRecords } = await import("../../src/landing/client/commands/presentation.ts");
     const records = await loadOutputRecords();
     records.trackDescriptor(fd, kind);
     // The file must be recognized while this command runs, and after it was killed.

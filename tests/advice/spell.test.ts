@@ -14,8 +14,8 @@ import {
 import { spell, withCallerFlags } from "../../src/advice/spell.ts";
 import { type Advice, advice } from "../../src/advice/text.ts";
 import { AgentqError } from "../../src/errors.ts";
-import type { Result, Ticket } from "../../src/landing/chain/messages.ts";
-import { reportFor, storedReport } from "../../src/landing/chain/report-commands.ts";
+import type { Result, Ticket } from "../../src/landing/queue/chain/messages.ts";
+import { reportFor, storedReport } from "../../src/landing/queue/chain/report-commands.ts";
 
 const CALLER = { remote: "origin", branch: "release", verifyCmd: "make test", waitTimeout: 60 };
 

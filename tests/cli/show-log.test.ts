@@ -5,7 +5,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { openClient } from "../../mod.ts";
-import { logDirectory, logPath, newRunId } from "../../src/landing/runs/logs.ts";
+import { logDirectory, logPath, newRunId } from "../../src/landing/checks/runs/logs.ts";
 import { commit, git, gitEnv, makeRepo, tempDir } from "../helpers/git.ts";
 
 const main = join(import.meta.dirname, "../../cli/main.ts");

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Origin } from "../../src/git/types.ts";
-import { reportingWaits } from "../../src/landing/call/slow-origin.ts";
+import { reportingWaits } from "../../src/landing/client/call/slow-origin.ts";
 import { createFakeOrigin } from "../landing/fake-origin.ts";
 
 const origin = createFakeOrigin().as("me");

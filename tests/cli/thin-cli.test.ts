@@ -6,8 +6,8 @@ import { test } from "node:test";
 import { resolveFlags } from "../../cli/args/settings.ts";
 import { describeResult } from "../../cli/output/landing.ts";
 import { COMMANDS } from "../../cli/specs/table.ts";
-import { documentOfResult, withWarnings } from "../../src/landing/documents.ts";
-import { resultDocument } from "../../src/landing/schemas.ts";
+import { documentOfResult, withWarnings } from "../../src/landing/reports/documents/documents.ts";
+import { resultDocument } from "../../src/landing/reports/documents/schemas.ts";
 
 const METHODS =
   "submit revert wait land flush status log show stats report cancel pause resume doctor"
@@ -20,13 +20,13 @@ test("cli/ imports at most 10 files of src/landing", () => {
       readFileSync(join(cli, name), "utf8").match(/src\/landing\/[^"\s]+(?=")/g) ?? []
     ),
   );
-  assert.ok(imported.has("src/landing/client/mod.ts"));
+  assert.ok(imported.has("src/landing/client/commands/mod.ts"));
   assert.ok(imported.size <= 10, [...imported].join("\n"));
 });
 
 test("each flag is an option of its method, with the same default and minimum", async () => {
   for (const method of METHODS) {
-    const { OPTIONS } = await import(`../../src/landing/client/${method}.ts`);
+    const { OPTIONS } = await import(`../../src/landing/client/commands/${method}.ts`);
     const { flags = [] } = COMMANDS.find(({ path }) => path.join(" ") === method);
     const defaults = resolveFlags(flags.map((flag) => ({ ...flag, argvOnly: true })), {}, () => []);
     for (const { name, kind, multiple, min } of flags) {

@@ -11,8 +11,8 @@ import { resolveCommit } from "../../src/git/refs/revision.ts";
 import { initRepository } from "../../src/git/repository/init.ts";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import { openWorkTree } from "../../src/git/worktree/work-tree.ts";
-import { chainCommit, parseChainCommit } from "../../src/landing/chain/chain-commit.ts";
-import { openEntryCache } from "../../src/landing/chain/entry-cache.ts";
+import { chainCommit, parseChainCommit } from "../../src/landing/queue/chain/chain-commit.ts";
+import { openEntryCache } from "../../src/landing/queue/chain/entry-cache.ts";
 import { commit, git, tempDir, write } from "../helpers/git.ts";
 
 const text = (version) => `${"a line that stays\n".repeat(100)}${version}\n`;

@@ -7,7 +7,7 @@ import { test } from "node:test";
 import fc from "fast-check";
 import { isAgentqError } from "../../src/errors.ts";
 import { openRepository } from "../../src/git/repository/repository.ts";
-import { commit, diff } from "../../src/landing/working-copy/mod.ts";
+import { commit, diff } from "../../src/landing/clone/working-copy/mod.ts";
 import { git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
 import { size } from "../helpers/size.ts";
 

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { after, test } from "node:test";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import { createRateLimiter } from "../../src/git/transport/protocol/rate-limit.ts";
-import { addressOf, apiUrls } from "../../src/landing/hosts/address.ts";
-import { createApi } from "../../src/landing/hosts/api.ts";
-import { type Caller, connectHost, findHost } from "../../src/landing/hosts/connect.ts";
-import { githubHost } from "../../src/landing/hosts/github.ts";
-import { gitlabHost } from "../../src/landing/hosts/gitlab.ts";
+import { addressOf, apiUrls } from "../../src/landing/lander/hosts/address.ts";
+import { createApi } from "../../src/landing/lander/hosts/api.ts";
+import { type Caller, connectHost, findHost } from "../../src/landing/lander/hosts/connect.ts";
+import { githubHost } from "../../src/landing/lander/hosts/github.ts";
+import { gitlabHost } from "../../src/landing/lander/hosts/gitlab.ts";
 import { serveGit } from "../git/transport-http/server.ts";
 import { git, makeRepo, tempDir, write } from "../helpers/git.ts";
 

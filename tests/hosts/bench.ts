@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import { openOrigin } from "../../src/git/transport/origin.ts";
-import type { ResultEntry, TicketEntry } from "../../src/landing/chain/chain.ts";
-import { openQueue } from "../../src/landing/chain/snapshot.ts";
-import { connectHost } from "../../src/landing/hosts/connect.ts";
-import { openHostedBranch } from "../../src/landing/hosts/hosted-branch.ts";
-import { createCloneWorkspace } from "../../src/landing/workspace/clone-workspace.ts";
-import type { HostedBranch, Staging } from "../../src/landing/workspace/hosted.ts";
+import type { ResultEntry, TicketEntry } from "../../src/landing/queue/chain/chain.ts";
+import { openQueue } from "../../src/landing/queue/chain/snapshot.ts";
+import { connectHost } from "../../src/landing/lander/hosts/connect.ts";
+import { openHostedBranch } from "../../src/landing/lander/hosts/hosted-branch.ts";
+import { createCloneWorkspace } from "../../src/landing/lander/workspace/clone-workspace.ts";
+import type { HostedBranch, Staging } from "../../src/landing/lander/workspace/hosted.ts";
 import { systemClock } from "../../src/platform/clock.ts";
 import { sleep } from "../e2e/harness/scenario.ts";
 import { commit, git } from "../helpers/git.ts";

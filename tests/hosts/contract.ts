@@ -1,11 +1,11 @@
 /** What every host must do for the lander. It runs against real Gitea, the fakes, and a scratch repository. */
 import assert from "node:assert/strict";
-import { hostChecks } from "../../src/landing/doctor/host.ts";
-import { connectHost } from "../../src/landing/hosts/connect.ts";
-import { pullRequestHead } from "../../src/landing/hosts/pull-head.ts";
-import { servicesOnPulls } from "../../src/landing/hosts/expected/services.ts";
-import { hostedSettings } from "../../src/landing/hosts/suggest.ts";
-import type { Refusal } from "../../src/landing/workspace/workspace.ts";
+import { hostChecks } from "../../src/landing/setup/doctor/host.ts";
+import { connectHost } from "../../src/landing/lander/hosts/connect.ts";
+import { pullRequestHead } from "../../src/landing/lander/hosts/pull-head.ts";
+import { servicesOnPulls } from "../../src/landing/lander/hosts/expected/services.ts";
+import { hostedSettings } from "../../src/landing/lander/hosts/suggest.ts";
+import type { Refusal } from "../../src/landing/lander/workspace/workspace.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { git } from "../helpers/git.ts";
 import { type Bench, openBench, signal } from "./bench.ts";

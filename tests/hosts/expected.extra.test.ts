@@ -1,8 +1,11 @@
 /** A hosted check passes only when all the CI that applies has reported. */
 import assert from "node:assert/strict";
 import process from "node:process";
-import { isSelected } from "../../src/landing/hosts/expected/filters.ts";
-import { eventsThatStart, parseWorkflow } from "../../src/landing/hosts/expected/workflows.ts";
+import { isSelected } from "../../src/landing/lander/hosts/expected/filters.ts";
+import {
+  eventsThatStart,
+  parseWorkflow,
+} from "../../src/landing/lander/hosts/expected/workflows.ts";
 import { seededRandom } from "../crash/simulated-files.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { size } from "../helpers/size.ts";

@@ -1,6 +1,6 @@
 /** What the lander makes of the jobs that GitHub and GitLab report. */
 import assert from "node:assert/strict";
-import { hostChecks } from "../../src/landing/doctor/host.ts";
+import { hostChecks } from "../../src/landing/setup/doctor/host.ts";
 import { AgentqError } from "../../src/errors.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { TOKENS } from "../helpers/dummy-secrets.ts";

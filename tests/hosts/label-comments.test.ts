@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { resultComment } from "../../src/landing/client/labels/comment.ts";
+import { resultComment } from "../../src/landing/client/commands/labels/comment.ts";
 
 const refused = { ticket: 3, candidate: "abc", landed: null, reason: "verify command failed" };
 

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { createRateLimiter } from "../../src/git/transport/protocol/rate-limit.ts";
-import { createApi } from "../../src/landing/hosts/api.ts";
-import { connectHost } from "../../src/landing/hosts/connect.ts";
-import { githubHost } from "../../src/landing/hosts/github.ts";
+import { createApi } from "../../src/landing/lander/hosts/api.ts";
+import { connectHost } from "../../src/landing/lander/hosts/connect.ts";
+import { githubHost } from "../../src/landing/lander/hosts/github.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { openBench, signal } from "./bench.ts";
 import { CONCLUSIONS, OF_RUNS_ONLY, STATUS_STATES, UNFINISHED } from "./fake-github-ci.ts";

@@ -1,7 +1,7 @@
 /** A repository that its owner has given up for the contract tests. It is emptied before each test. */
 import assert from "node:assert/strict";
 import * as z from "zod";
-import { apiUrls } from "../../src/landing/hosts/address.ts";
+import { apiUrls } from "../../src/landing/lander/hosts/address.ts";
 import { commit, git, makeRepo, tempDir } from "../helpers/git.ts";
 import type { HostedRepository } from "./hosted-repository.ts";
 import { giteaOwner } from "./owners/gitea.ts";

@@ -6,8 +6,8 @@ import { after, test } from "node:test";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import { hostTokens } from "../../src/git/transport/http/host-tokens.ts";
 import { openOrigin } from "../../src/git/transport/origin.ts";
-import { withLogin } from "../../src/landing/hosts/login.ts";
-import { openWire } from "../../src/landing/hosts/wire.ts";
+import { withLogin } from "../../src/landing/lander/hosts/login.ts";
+import { openWire } from "../../src/landing/lander/hosts/wire.ts";
 import { serveGit } from "../git/transport-http/server.ts";
 import { git, makeRepo, tempDir } from "../helpers/git.ts";
 

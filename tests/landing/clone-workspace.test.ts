@@ -9,15 +9,20 @@ import { isAgentqError } from "../../src/errors.ts";
 import { openOrigin } from "../../src/git/transport/origin.ts";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import type { Oid } from "../../src/git/types.ts";
-import type { TicketEntry } from "../../src/landing/chain/chain.ts";
+import type { TicketEntry } from "../../src/landing/queue/chain/chain.ts";
 import {
   type CloneWorkspaceOptions,
   createCloneWorkspace,
-} from "../../src/landing/workspace/clone-workspace.ts";
-import { landingRepository } from "../../src/landing/storage/landing-repository.ts";
-import type { Ticket } from "../../src/landing/chain/messages.ts";
-import { readBranchConfig } from "../../src/landing/checks/branch-config.ts";
-import type { Left, ReadyMerge, Refusal, Verified } from "../../src/landing/workspace/workspace.ts";
+} from "../../src/landing/lander/workspace/clone-workspace.ts";
+import { landingRepository } from "../../src/landing/queue/objects/landing-repository.ts";
+import type { Ticket } from "../../src/landing/queue/chain/messages.ts";
+import { readBranchConfig } from "../../src/landing/settings/branch-config.ts";
+import type {
+  Left,
+  ReadyMerge,
+  Refusal,
+  Verified,
+} from "../../src/landing/lander/workspace/workspace.ts";
 import { commit, git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
 
 const signal = new AbortController().signal;

@@ -2,10 +2,13 @@
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import type { Oid, Origin } from "../../src/git/types.ts";
-import { createPrefetchCache, type PrefetchCache } from "../../src/landing/chain/prefetch-cache.ts";
+import {
+  createPrefetchCache,
+  type PrefetchCache,
+} from "../../src/landing/queue/chain/prefetch-cache.ts";
 import { chainCommit } from "./chain-fixture.ts";
-import { createChainReader } from "../../src/landing/chain/chain.ts";
-import { commitRequests } from "../../src/landing/chain/commit-requests.ts";
+import { createChainReader } from "../../src/landing/queue/chain/chain.ts";
+import { commitRequests } from "../../src/landing/queue/chain/commit-requests.ts";
 import { createFakeOrigin } from "./fake-origin.ts";
 
 /** A stub origin that records its readCommits calls. */

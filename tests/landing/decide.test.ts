@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AgentqError } from "../../src/errors.ts";
-import { DEFAULT_CONFIG } from "../../src/landing/checks/branch-config.ts";
-import { decide } from "../../src/landing/lander/decide.ts";
-import { NO_CONTROL } from "../../src/landing/lease/control.ts";
-import { spanOf } from "../../src/landing/train/cars.ts";
+import { DEFAULT_CONFIG } from "../../src/landing/settings/branch-config.ts";
+import { decide } from "../../src/landing/lander/loop/decide.ts";
+import { NO_CONTROL } from "../../src/landing/queue/lease/control.ts";
+import { spanOf } from "../../src/landing/lander/train/cars.ts";
 
 const check = { id: "test", command: "make test", by: "branch" };
 const cars = [0, 1, 2, 3].map((number) => ({

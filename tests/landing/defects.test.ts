@@ -10,9 +10,9 @@ import {
   openRepository,
 } from "../../mod.ts";
 import { AgentqError } from "../../src/errors.ts";
-import { readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import { enqueue } from "../../src/landing/submit/enqueue.ts";
-import { plainRequest } from "../../src/landing/tasks/inherit.ts";
+import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
+import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
+import { plainRequest } from "../../src/landing/clone/tasks/inherit.ts";
 import { systemClock as clock } from "../../src/platform/clock.ts";
 import { commit, git, makeRepo, tempDir } from "../helpers/git.ts";
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { Origin } from "../../src/git/types.ts";
-import { examineOrigin } from "../../src/landing/doctor/doctor.ts";
-import type { Check } from "../../src/landing/doctor/check.ts";
+import { examineOrigin } from "../../src/landing/setup/doctor/doctor.ts";
+import type { Check } from "../../src/landing/setup/doctor/check.ts";
 import { createFakeOrigin, fakeCommit, type FakeOrigin } from "./fake-origin.ts";
 
 const LOCK = "refs/weave/main/lock";

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AgentqError } from "../../src/errors.ts";
 import type { Origin, PushOutcome } from "../../src/git/types.ts";
-import { lockCommit, NO_CONTROL } from "../../src/landing/lease/control.ts";
-import { examineOrigin } from "../../src/landing/doctor/doctor.ts";
+import { lockCommit, NO_CONTROL } from "../../src/landing/queue/lease/control.ts";
+import { examineOrigin } from "../../src/landing/setup/doctor/doctor.ts";
 import { createFakeOrigin, fakeCommit, type FakeOrigin } from "./fake-origin.ts";
 
 type Push = Origin["push"];

@@ -16,8 +16,8 @@ import fc from "fast-check";
 import { hashObject } from "../../src/git/objects/oid.ts";
 import type { Oid } from "../../src/git/types.ts";
 import { chainCommit } from "./chain-fixture.ts";
-import { openEntryCache } from "../../src/landing/chain/entry-cache.ts";
-import { openQueue } from "../../src/landing/chain/snapshot.ts";
+import { openEntryCache } from "../../src/landing/queue/chain/entry-cache.ts";
+import { openQueue } from "../../src/landing/queue/chain/snapshot.ts";
 import { createFakeOrigin, fakeCommit } from "./fake-origin.ts";
 
 const root = mkdtempSync(join(tmpdir(), "agentq-entries-"));

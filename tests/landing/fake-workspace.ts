@@ -3,10 +3,14 @@ import { type CommitReader, isAncestor } from "../../src/git/history/history.ts"
 import { parseCommit, serializeCommit } from "../../src/git/objects/commit.ts";
 import { hashObject } from "../../src/git/objects/oid.ts";
 import { EMPTY_TREE, type Oid } from "../../src/git/types.ts";
-import { withCommits } from "../../src/landing/chain/chain-commit.ts";
-import type { TicketEntry } from "../../src/landing/chain/chain.ts";
-import { REASONS } from "../../src/landing/lander/result.ts";
-import type { ReadyMerge, Refusal, Workspace } from "../../src/landing/workspace/workspace.ts";
+import { withCommits } from "../../src/landing/queue/chain/chain-commit.ts";
+import type { TicketEntry } from "../../src/landing/queue/chain/chain.ts";
+import { REASONS } from "../../src/landing/lander/loop/result.ts";
+import type {
+  ReadyMerge,
+  Refusal,
+  Workspace,
+} from "../../src/landing/lander/workspace/workspace.ts";
 import type { FakeOrigin } from "./fake-origin.ts";
 
 export interface FakeChecks {

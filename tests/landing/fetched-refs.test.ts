@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { landingRepository } from "../../src/landing/storage/landing-repository.ts";
+import { landingRepository } from "../../src/landing/queue/objects/landing-repository.ts";
 import { chainCommit } from "../e2e/harness/weave.ts";
 import { git, tempDir } from "../helpers/git.ts";
 

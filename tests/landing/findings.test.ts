@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { serializeCommit } from "../../src/git/objects/commit.ts";
 import { hashObject } from "../../src/git/objects/oid.ts";
 import { serializeTree } from "../../src/git/objects/tree.ts";
-import { findingsIn } from "../../src/landing/secrets/findings.ts";
+import { findingsIn } from "../../src/landing/clone/guard/findings.ts";
 import { guardedVariables } from "../../src/secrets/placeholders.ts";
 import { dummy, TOKENS } from "../helpers/dummy-secrets.ts";
 

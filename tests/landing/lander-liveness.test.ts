@@ -4,7 +4,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { landerLiveness } from "../../src/landing/lease/lander-liveness.ts";
+import { landerLiveness } from "../../src/landing/queue/lease/lander-liveness.ts";
 import { type KernelTime, kernelTime } from "../../src/platform/process/kernel-time.ts";
 import { contained, holder, scriptRun, speak } from "../helpers/containers.ts";
 import { tempDir } from "../helpers/git.ts";
@@ -86,7 +86,7 @@ describe("a lander's liveness file", () => {
     asking.tidy();
     const outside = await other(directory);
     const ask = `import { landerLiveness } from ${
-      JSON.stringify(import.meta.resolve("../../src/landing/lease/lander-liveness.ts"))
+      JSON.stringify(import.meta.resolve("../../src/landing/queue/lease/lander-liveness.ts"))
     };
 console.log(landerLiveness(${JSON.stringify(directory)}).ask("${OTHER}"));`;
     const question = join(tempDir(), "ask.ts");

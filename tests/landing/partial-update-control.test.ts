@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { describe, test } from "node:test";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import type { RefUpdate } from "../../src/git/types.ts";
-import { readControl } from "../../src/landing/lease/control.ts";
-import { cancelTicket, pauseQueue, resumeQueue } from "../../src/landing/lease/operator.ts";
-import { landQueue } from "../../src/landing/lander/land-queue.ts";
-import { readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import { statusOf } from "../../src/landing/status.ts";
+import { readControl } from "../../src/landing/queue/lease/control.ts";
+import { cancelTicket, pauseQueue, resumeQueue } from "../../src/landing/queue/lease/operator.ts";
+import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
+import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
+import { statusOf } from "../../src/landing/reports/documents/status.ts";
 import { fakeCommit } from "./fake-origin.ts";
 import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "./scene.ts";
 

@@ -2,11 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AgentqError } from "../../src/errors.ts";
-import { mayPass } from "../../src/landing/chain/passing-refusal.ts";
-import { openQueue, readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import { landQueue } from "../../src/landing/lander/land-queue.ts";
-import { waitForTicket } from "../../src/landing/lander/wait-for-ticket.ts";
-import { enqueue } from "../../src/landing/submit/enqueue.ts";
+import { mayPass } from "../../src/landing/queue/chain/passing-refusal.ts";
+import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
+import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
+import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
+import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
 import { createFakeOrigin, fakeCommit } from "./fake-origin.ts";
 import { createFakeWorkspace } from "./fake-workspace.ts";
 import { createWorld } from "./world.ts";

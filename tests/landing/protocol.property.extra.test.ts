@@ -13,14 +13,14 @@ import {
   createChainReader,
   type ResultEntry,
   type TicketEntry,
-} from "../../src/landing/chain/chain.ts";
-import { cancelTicket, pauseQueue, resumeQueue } from "../../src/landing/lease/operator.ts";
-import type { DutyOptions } from "../../src/landing/lander/lander-options.ts";
-import { landQueue } from "../../src/landing/lander/land-queue.ts";
-import { waitForTicket } from "../../src/landing/lander/wait-for-ticket.ts";
-import { enqueue } from "../../src/landing/submit/enqueue.ts";
-import type { Lock } from "../../src/landing/chain/messages.ts";
-import { openQueue, readSnapshot } from "../../src/landing/chain/snapshot.ts";
+} from "../../src/landing/queue/chain/chain.ts";
+import { cancelTicket, pauseQueue, resumeQueue } from "../../src/landing/queue/lease/operator.ts";
+import type { DutyOptions } from "../../src/landing/lander/loop/lander-options.ts";
+import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
+import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
+import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
+import type { Lock } from "../../src/landing/queue/chain/messages.ts";
+import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
 import { size } from "../helpers/size.ts";
 import { createFakeOrigin, fakeCommit, type FakeOrigin, type PushFault } from "./fake-origin.ts";
 import { createFakeWorkspace } from "./fake-workspace.ts";

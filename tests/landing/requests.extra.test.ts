@@ -9,9 +9,9 @@ import { test } from "node:test";
 import { makeLongQueue } from "../../bench/fixtures/long-queue.ts";
 import { openOrigin } from "../../src/git/transport/origin.ts";
 import type { Origin } from "../../src/git/types.ts";
-import { listsAfter } from "../../src/landing/chain/lists.ts";
-import { openQueue, type Queue, type Snapshot } from "../../src/landing/chain/snapshot.ts";
-import { oldestTickets, statusOf } from "../../src/landing/status.ts";
+import { listsAfter } from "../../src/landing/queue/chain/lists.ts";
+import { openQueue, type Queue, type Snapshot } from "../../src/landing/queue/chain/snapshot.ts";
+import { oldestTickets, statusOf } from "../../src/landing/reports/documents/status.ts";
 import { git, tempDir } from "../helpers/git.ts";
 import { serveGit } from "../git/transport-http/server.ts";
 

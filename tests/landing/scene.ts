@@ -1,11 +1,11 @@
 /** Shared fixture: an in-memory origin, one queue and a virtual clock. */
 import type { Oid } from "../../src/git/types.ts";
-import type { ResultEntry } from "../../src/landing/chain/chain.ts";
-import type { DutyOptions } from "../../src/landing/lander/lander-options.ts";
-import { landQueue } from "../../src/landing/lander/land-queue.ts";
-import { enqueue } from "../../src/landing/submit/enqueue.ts";
-import { openQueue, type Queue, readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import type { Workspace } from "../../src/landing/workspace/workspace.ts";
+import type { ResultEntry } from "../../src/landing/queue/chain/chain.ts";
+import type { DutyOptions } from "../../src/landing/lander/loop/lander-options.ts";
+import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
+import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
+import { openQueue, type Queue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
+import type { Workspace } from "../../src/landing/lander/workspace/workspace.ts";
 import { createFakeOrigin, fakeCommit, type FakeOrigin } from "./fake-origin.ts";
 import { createFakeWorkspace, type FakeChecks } from "./fake-workspace.ts";
 import { createWorld, type World } from "./world.ts";

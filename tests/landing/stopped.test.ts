@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AgentqError } from "../../src/errors.ts";
-import { readControl } from "../../src/landing/lease/control.ts";
-import { cancelTicket, pauseQueue } from "../../src/landing/lease/operator.ts";
-import { enqueue } from "../../src/landing/submit/enqueue.ts";
-import { openQueue, readSnapshot } from "../../src/landing/chain/snapshot.ts";
+import { readControl } from "../../src/landing/queue/lease/control.ts";
+import { cancelTicket, pauseQueue } from "../../src/landing/queue/lease/operator.ts";
+import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
+import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
 import { systemClock } from "../../src/platform/clock.ts";
 import { createFakeOrigin, fakeCommit, type PushFault } from "./fake-origin.ts";
 

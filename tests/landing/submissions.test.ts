@@ -7,22 +7,22 @@ import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import { openOrigin } from "../../src/git/transport/origin.ts";
 import type { Origin } from "../../src/git/types.ts";
-import type { TicketEntry } from "../../src/landing/chain/chain.ts";
-import { openQueue, readSnapshot } from "../../src/landing/chain/snapshot.ts";
-import { newRecord } from "../../src/landing/outbox/matching.ts";
-import { isFree, nameOf, owner } from "../../src/landing/outbox/record.ts";
-import { deliver } from "../../src/landing/submit/resume.ts";
-import { save } from "../../src/landing/submit/save.ts";
+import type { TicketEntry } from "../../src/landing/queue/chain/chain.ts";
+import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
+import { newRecord } from "../../src/landing/clone/outbox/matching.ts";
+import { isFree, nameOf, owner } from "../../src/landing/clone/outbox/record.ts";
+import { deliver } from "../../src/landing/clone/enqueue/resume.ts";
+import { save } from "../../src/landing/clone/enqueue/save.ts";
 import {
   createOutbox,
   isBeingSent,
   openOutbox,
   type Outbox,
   submissionsDirectory,
-} from "../../src/landing/outbox/submissions.ts";
-import { ticketNotesDirectory } from "../../src/landing/outbox/ticket-notes.ts";
-import { ignoredOptions } from "../../src/landing/submit/resubmit.ts";
-import { submit } from "../../src/landing/submit/submit.ts";
+} from "../../src/landing/clone/outbox/submissions.ts";
+import { ticketNotesDirectory } from "../../src/landing/clone/outbox/ticket-notes.ts";
+import { ignoredOptions } from "../../src/landing/clone/enqueue/resubmit.ts";
+import { submit } from "../../src/landing/clone/enqueue/submit.ts";
 import { systemClock } from "../../src/platform/clock.ts";
 import { type Json, openStore } from "../../src/store/mod.ts";
 import { commit, git, makeRepo, tempDir } from "../helpers/git.ts";

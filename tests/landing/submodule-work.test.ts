@@ -4,7 +4,10 @@ import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { openRepository } from "../../src/git/repository/repository.ts";
-import { type SubmoduleWork, uncommittedWork } from "../../src/landing/working-copy/uncommitted.ts";
+import {
+  type SubmoduleWork,
+  uncommittedWork,
+} from "../../src/landing/clone/working-copy/uncommitted.ts";
 import { commit, git, makeRepo, write } from "../helpers/git.ts";
 
 /** The parent has the submodules `ui` and `ui/inner`, and `absent`, which is not checked out. */

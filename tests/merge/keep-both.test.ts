@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";
-import { parseBranchConfig } from "../../src/landing/checks/branch-config.ts";
+import { parseBranchConfig } from "../../src/landing/settings/branch-config.ts";
 import { mergeOnBranch, versions } from "./on-branch.ts";
 
 const SETTINGS = {

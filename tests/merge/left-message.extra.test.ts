@@ -7,7 +7,7 @@ import { describe, test } from "node:test";
 import { mergeMessage } from "../../src/git/merge-state/merge-state.ts";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import type { Origin } from "../../src/git/types.ts";
-import { leaveRefusedMerge } from "../../src/landing/submit/leave-merge.ts";
+import { leaveRefusedMerge } from "../../src/landing/clone/enqueue/leave-merge.ts";
 import { commit, git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
 import { rawBlob, rawTree } from "../git/worktree-helpers.ts";
 

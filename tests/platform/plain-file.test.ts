@@ -13,8 +13,8 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { openEntryCache } from "../../src/landing/chain/entry-cache.ts";
-import { ticketNotes } from "../../src/landing/outbox/ticket-notes.ts";
+import { openEntryCache } from "../../src/landing/queue/chain/entry-cache.ts";
+import { ticketNotes } from "../../src/landing/clone/outbox/ticket-notes.ts";
 import { nodeFiles } from "../../src/platform/fs/files.ts";
 import { readInputs } from "../../src/platform/fs/inputs.ts";
 import { readPlainFile } from "../../src/platform/fs/plain-file.ts";

@@ -7,7 +7,7 @@ import { Buffer } from "node:buffer";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { parseBranchConfig } from "../../src/landing/checks/branch-config.ts";
+import { parseBranchConfig } from "../../src/landing/settings/branch-config.ts";
 import { stepsOf } from "../e2e/docs/transcript.ts";
 import { releasedBinary } from "../helpers/released.ts";
 import { blocksOf, pagesOf } from "./manual-pages.ts";

@@ -5,7 +5,11 @@ import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { openOrigin } from "../../mod.ts";
-import { LABELS, openIndex, readCheckpoint } from "../../src/landing/tasks/ledger/checkpoint.ts";
+import {
+  LABELS,
+  openIndex,
+  readCheckpoint,
+} from "../../src/landing/clone/tasks/ledger/checkpoint.ts";
 import { binary, runJson } from "../e2e/harness/agent.ts";
 import { commit, git } from "../helpers/git.ts";
 import { RELEASED_COMMITS } from "../helpers/groups.ts";

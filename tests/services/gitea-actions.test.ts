@@ -1,10 +1,10 @@
 /** Compares the runs that agentq expects with those that Gitea Actions starts. Without a runner, they stay pending. */
 import assert from "node:assert/strict";
 import { after } from "node:test";
-import { connectHost } from "../../src/landing/hosts/connect.ts";
-import { expectationOf } from "../../src/landing/hosts/expected/expectation.ts";
-import { readCiFiles } from "../../src/landing/hosts/expected/files.ts";
-import { reportsOf } from "../../src/landing/hosts/expected/runs.ts";
+import { connectHost } from "../../src/landing/lander/hosts/connect.ts";
+import { expectationOf } from "../../src/landing/lander/hosts/expected/expectation.ts";
+import { readCiFiles } from "../../src/landing/lander/hosts/expected/files.ts";
+import { reportsOf } from "../../src/landing/lander/hosts/expected/runs.ts";
 import { scenario, until } from "../e2e/harness/scenario.ts";
 import { openBench, signal } from "../hosts/bench.ts";
 import { TRIGGERS, workflow } from "../hosts/triggers.ts";

@@ -1,7 +1,7 @@
 /** Unnamed checks, approvals and the question whether a pull request can merge, on a real Gitea. */
 import assert from "node:assert/strict";
 import { after } from "node:test";
-import { connectHost } from "../../src/landing/hosts/connect.ts";
+import { connectHost } from "../../src/landing/lander/hosts/connect.ts";
 import { scenario, until } from "../e2e/harness/scenario.ts";
 import { openBench, signal } from "../hosts/bench.ts";
 import { apiRequests, mainOf } from "../hosts/hosted-repository.ts";

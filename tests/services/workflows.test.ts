@@ -7,7 +7,7 @@ import { test } from "node:test";
 import { gunzipSync } from "node:zlib";
 import { parse } from "yaml";
 import { tempDir, write } from "../helpers/git.ts";
-import { landerWorkflow } from "../../src/landing/setup/workflow.ts";
+import { landerWorkflow } from "../../src/landing/setup/init/workflow.ts";
 
 function lint(input: string): [status: number | null, output: string] {
   const run = spawnSync(process.env.ACTIONLINT ?? "actionlint", ["-"], { input, encoding: "utf8" });

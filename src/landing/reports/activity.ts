@@ -2,14 +2,14 @@
  * What `status` says beyond the list of tickets: the runs in progress, a failing branch and the
  * expected wait. Nothing here reads the clock, so that an answer stays valid until the refs change.
  */
-import type { ChainReader, ResultEntry } from "../chain/chain.ts";
-import type { Breakage } from "../chain/message-schemas.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import type { Control } from "../lease/control.ts";
+import type { ChainReader, ResultEntry } from "../queue/chain/chain.ts";
+import type { Breakage } from "../queue/chain/message-schemas.ts";
+import type { Queue, Snapshot } from "../queue/chain/snapshot.ts";
+import type { Control } from "../queue/lease/control.ts";
 import { checkDuration } from "./durations.ts";
 import type { StatusDocument } from "./schemas.ts";
-import { lifetimeOf } from "../train/claims.ts";
-import type { PostedFact } from "../train/facts.ts";
+import { lifetimeOf } from "../lander/train/claims.ts";
+import type { PostedFact } from "../lander/train/facts.ts";
 
 export type RunInProgress = StatusDocument["runs"][number];
 
@@ -59,7 +59,7 @@ export async function runsInProgress(
   const ttl = ttlOfHolder(control);
   const announced = control.running ? [{ ...control.running, control: false, ttl }] : [];
   if (snapshot.lanes) {
-    const { openLanes } = await import("../train/lanes.ts");
+    const { openLanes } = await import("../lander/train/lanes.ts");
     const lanes = openLanes(queue, options.onWarning ?? (() => {}));
     for (const posted of await lanes.read(snapshot, options.signal)) {
       const { verdict, subject, ...fact } = posted;

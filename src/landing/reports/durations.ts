@@ -1,5 +1,5 @@
 /** How long a result's checks took. The result itself may have waited for a caller, or for the tickets ahead. */
-import type { Result } from "../chain/messages.ts";
+import type { Result } from "../queue/chain/messages.ts";
 
 type Times = NonNullable<Result["agentq"]>;
 

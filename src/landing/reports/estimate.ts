@@ -1,7 +1,7 @@
 /** Estimates when the waiting tickets will land. A ticket that is not expected to land gets no estimate. */
-import type { Ticket } from "../chain/messages.ts";
-import type { ResultDocument } from "../result-schema.ts";
-import type { Stage } from "../train/states.ts";
+import type { Ticket } from "../queue/chain/messages.ts";
+import type { ResultDocument } from "./documents/result-schema.ts";
+import type { Stage } from "../lander/train/states.ts";
 import { roundsFor } from "./activity.ts";
 import type { StatusDocument } from "./schemas.ts";
 

@@ -1,8 +1,8 @@
 /** `log --follow`: polls the queue and yields each new result once. */
 import { isAgentqError } from "../../errors.ts";
 import { systemClock } from "../../platform/clock.ts";
-import { numberOf, type ResultEntry } from "../chain/chain.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { numberOf, type ResultEntry } from "../queue/chain/chain.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../queue/chain/snapshot.ts";
 import { resultPages } from "./history.ts";
 
 const FIRST_PAUSE_MS = 1000;

@@ -1,10 +1,10 @@
 /** The moves of the branch that no result records. */
 import type { Oid } from "../../git/types.ts";
-import { hasResult } from "../chain/early.ts";
-import { NO_TIP, type Result } from "../chain/messages.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import { anchorOf, unfinishedPublication } from "../lease/branch-state.ts";
-import type { Control } from "../lease/control.ts";
+import { hasResult } from "../queue/chain/early.ts";
+import { NO_TIP, type Result } from "../queue/chain/messages.ts";
+import type { Snapshot } from "../queue/chain/snapshot.ts";
+import { anchorOf, unfinishedPublication } from "../queue/lease/branch-state.ts";
+import type { Control } from "../queue/lease/control.ts";
 
 export interface Gap {
   readonly after: Oid;

@@ -10,11 +10,11 @@ import {
   numberOf,
   type ResultEntry,
   type TicketEntry,
-} from "../chain/chain.ts";
-import { CLOCK_SKEW_MS } from "../chain/early.ts";
-import { standingResult } from "../chain/overwritten.ts";
-import { readAhead } from "../chain/read-ahead.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
+} from "../queue/chain/chain.ts";
+import { CLOCK_SKEW_MS } from "../queue/chain/early.ts";
+import { standingResult } from "../queue/chain/overwritten.ts";
+import { readAhead } from "../queue/chain/read-ahead.ts";
+import type { Snapshot } from "../queue/chain/snapshot.ts";
 import { checkDuration } from "./durations.ts";
 
 /** Entries that are read together. The reader's cache holds this many, however large they are. */

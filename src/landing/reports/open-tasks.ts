@@ -1,7 +1,7 @@
 /** Reads the last results of the open tasks, for `log --open` and the report. */
-import { findResult } from "../chain/early.ts";
-import type { QueueView } from "../tasks/ledger/read.ts";
-import type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
+import { findResult } from "../queue/chain/early.ts";
+import type { QueueView } from "../clone/tasks/ledger/read.ts";
+import type { TaskStatusDocument } from "../clone/tasks/ledger/schema.ts";
 import { type Finished, finished } from "./history.ts";
 
 export type OpenResult = Finished & { readonly status: TaskStatusDocument };

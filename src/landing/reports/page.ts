@@ -3,7 +3,7 @@
  * policy forbids every request.
  */
 import { groupBy } from "../../platform/group-by.ts";
-import { wordForReason } from "../tasks/ledger/states.ts";
+import { wordForReason } from "../clone/tasks/ledger/states.ts";
 import { type Attention, attentionSection } from "./attention.ts";
 import { summarySection } from "./costs/section.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";

@@ -7,10 +7,10 @@ import {
   paused,
   resultDocument,
   unconfirmedFailure,
-} from "../result-schema.ts";
-import { breakageSchema, decisionSchema } from "../chain/message-schemas.ts";
-import { taskStatusDocument } from "../tasks/ledger/schema.ts";
-import { STAGES, WAIT_REASONS } from "../train/states.ts";
+} from "./documents/result-schema.ts";
+import { breakageSchema, decisionSchema } from "../queue/chain/message-schemas.ts";
+import { taskStatusDocument } from "../clone/tasks/ledger/schema.ts";
+import { STAGES, WAIT_REASONS } from "../lander/train/states.ts";
 import { costsSchema } from "./costs/schema.ts";
 import { taskSummary, worktreesDocument } from "./worktrees/schemas.ts";
 

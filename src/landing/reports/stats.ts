@@ -1,8 +1,8 @@
 /** Computes the figures of `stats` and `report` from finished tickets. */
 import { groupBy } from "../../platform/group-by.ts";
-import { nullIfGap } from "../chain/messages.ts";
-import { REASONS } from "../chain/reasons.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { nullIfGap } from "../queue/chain/messages.ts";
+import { REASONS } from "../queue/chain/reasons.ts";
+import type { Queue, Snapshot } from "../queue/chain/snapshot.ts";
 import { countWaiting } from "./activity.ts";
 import { type Attempt, attemptOf, clipped, MAX_LISTED, sum } from "./costs/attempt.ts";
 import { conflicts, failedRuns } from "./costs/causes.ts";

@@ -9,10 +9,10 @@ import { isAgentqError } from "../../errors.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
 import type { Input } from "../../platform/fs/inputs.ts";
-import type { Queue } from "../chain/snapshot.ts";
-import { queueKey, runsDirectory } from "../runs/run-paths.ts";
-import type { Fact } from "../train/facts.ts";
-import type { TipConfig } from "../status.ts";
+import type { Queue } from "../queue/chain/snapshot.ts";
+import { queueKey, runsDirectory } from "../checks/runs/run-paths.ts";
+import type { Fact } from "../lander/train/facts.ts";
+import type { TipConfig } from "./documents/status.ts";
 import type { RunInProgress } from "./activity.ts";
 import type { StatusDocument } from "./schemas.ts";
 
@@ -28,8 +28,8 @@ export async function configAtTip(
     const mentioned = mentionsConfig(here, tip);
     if (mentioned === false) return { batch: 1, error: null };
     if (mentioned === null && !options.mayFetch) return null;
-    const { branchConfigAt } = await import("../checks/branch-config.ts");
-    const { usesLengthsOfRuns } = await import("../train/outlived.ts");
+    const { branchConfigAt } = await import("../settings/branch-config.ts");
+    const { usesLengthsOfRuns } = await import("../lander/train/outlived.ts");
     const read = (objects: ObjectReader) => {
       const config = branchConfigAt(objects, tip);
       const { batch, parallel, retries, jobs } = config;
@@ -43,7 +43,7 @@ export async function configAtTip(
       };
     };
     if (origin.objects() || !options.mayFetch) return read(here);
-    const { readingTip } = await import("../workspace/read-tip.ts");
+    const { readingTip } = await import("../lander/workspace/read-tip.ts");
     return await readingTip(origin, tip, options, read);
   } catch (error) {
     options.signal.throwIfAborted();
@@ -77,7 +77,7 @@ export async function localRuns(state: string, queue: Queue): Promise<RunInProgr
   } catch {
     return null;
   }
-  const { openRunStore } = await import("../runs/run-store.ts");
+  const { openRunStore } = await import("../checks/runs/run-store.ts");
   const runs = openRunStore(state, queueKey(queue.origin.url, queue.names.lock))?.list();
   return (runs ?? []).filter(({ outcome }) => outcome === null).map((run) => {
     const { subject: { first, last, control, tests }, machine, startedAt } = run;
@@ -101,8 +101,8 @@ export async function logSoFar(
   queue: Queue,
   ticket: number,
 ): Promise<string | undefined> {
-  const { openRunStore } = await import("../runs/run-store.ts");
-  const { readRunLog } = await import("../runs/logs.ts");
+  const { openRunStore } = await import("../checks/runs/run-store.ts");
+  const { readRunLog } = await import("../checks/runs/logs.ts");
   const runs = (openRunStore(state, keyOf(queue))?.list() ?? [])
     .filter(({ subject: { first, last } }) => first <= ticket && ticket <= last)
     .sort((a, b) => a.startedAt - b.startedAt);
@@ -112,8 +112,8 @@ export async function logSoFar(
 
 /** Undefined if all job slots are free. */
 export async function jobSlots(state: string, queue: Queue): Promise<StatusDocument["jobSlots"]> {
-  const { describeHolders } = await import("../runs/slot-holders.ts");
-  const { openSlotQueue } = await import("../runs/slot-queue.ts");
+  const { describeHolders } = await import("../checks/runs/slot-holders.ts");
+  const { openSlotQueue } = await import("../checks/runs/slot-queue.ts");
   const holders = describeHolders(state, keyOf(queue));
   if (holders.length === 0) return undefined;
   return { holders, awaited: openSlotQueue(state, keyOf(queue)).isWaiting() };
@@ -147,7 +147,7 @@ export async function recordedRuns(
   } catch {
     return null;
   }
-  const store = (await import("../runs/run-store.ts")).openRunStore(state, keyOf(queue));
+  const store = (await import("../checks/runs/run-store.ts")).openRunStore(state, keyOf(queue));
   if (store === null) return null;
   const runs = store.list();
   const facts = runs.flatMap(({ outcome, ...run }): Fact[] => {

@@ -6,16 +6,16 @@
 import { stripVTControlCharacters } from "node:util";
 import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { PastRun } from "../chain/message-schemas.ts";
-import { withoutWaysOut } from "../chain/report-parser.ts";
-import type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
-import { type StateWord, wordForReason } from "../tasks/ledger/states.ts";
+import type { TicketEntry } from "../queue/chain/chain.ts";
+import type { PastRun } from "../queue/chain/message-schemas.ts";
+import { withoutWaysOut } from "../queue/chain/report-parser.ts";
+import type { TaskStatusDocument } from "../clone/tasks/ledger/schema.ts";
+import { type StateWord, wordForReason } from "../clone/tasks/ledger/states.ts";
 import type { RunInProgress } from "./activity.ts";
 import { between, type Finished, type TicketFacts, validTime } from "./history.ts";
 import { formatTime, type Markup, markup, percent } from "./html.ts";
 import { groupBy } from "../../platform/group-by.ts";
-import { hostOfMachine } from "../runs/machine-name.ts";
+import { hostOfMachine } from "../checks/runs/machine-name.ts";
 import type { Withdrawal } from "./withdrawals.ts";
 
 const SECTION_TICKETS = 25;

@@ -1,15 +1,15 @@
 /** What `status` derives from the known runs: the train, unfit machines, and finished runs that wait for a caller. */
-import { numberOf } from "../chain/chain.ts";
-import { hasResult, overtakes } from "../chain/early.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import { ticketsFrom } from "../chain/read-ahead.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import type { Control } from "../lease/control.ts";
-import { type Fact, hasPassed, isRunning } from "../train/facts.ts";
-import { historyOf } from "../train/past-results.ts";
-import { sketchTrain } from "../train/sketch.ts";
-import { decidingRuns, findingsAt, type Train } from "../train/train.ts";
-import { whyUnfit } from "../train/unfit.ts";
+import { numberOf } from "../queue/chain/chain.ts";
+import { hasResult, overtakes } from "../queue/chain/early.ts";
+import { NO_TIP } from "../queue/chain/messages.ts";
+import { ticketsFrom } from "../queue/chain/read-ahead.ts";
+import type { Queue, Snapshot } from "../queue/chain/snapshot.ts";
+import type { Control } from "../queue/lease/control.ts";
+import { type Fact, hasPassed, isRunning } from "../lander/train/facts.ts";
+import { historyOf } from "../lander/train/past-results.ts";
+import { sketchTrain } from "../lander/train/sketch.ts";
+import { decidingRuns, findingsAt, type Train } from "../lander/train/train.ts";
+import { whyUnfit } from "../lander/train/unfit.ts";
 import type { StatusDocument } from "./schemas.ts";
 
 /** How many tickets are read to find those that the runs cover. */

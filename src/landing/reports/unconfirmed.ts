@@ -1,10 +1,10 @@
 /** Reads the failures that `status` shows before their tickets have a result. */
-import { numberOf } from "../chain/chain.ts";
-import type { Queue } from "../chain/snapshot.ts";
-import type { UnconfirmedFailure } from "../runs/failure-notice.ts";
-import { openLanes } from "../train/lanes.ts";
-import type { Train } from "../train/train.ts";
-import { suspicionOf, unconfirmedFailure } from "../train/unconfirmed.ts";
+import { numberOf } from "../queue/chain/chain.ts";
+import type { Queue } from "../queue/chain/snapshot.ts";
+import type { UnconfirmedFailure } from "../checks/runs/failure-notice.ts";
+import { openLanes } from "../lander/train/lanes.ts";
+import type { Train } from "../lander/train/train.ts";
+import { suspicionOf, unconfirmedFailure } from "../lander/train/unconfirmed.ts";
 
 const MAX_FAILURES = 3;
 

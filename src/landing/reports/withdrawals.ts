@@ -1,10 +1,10 @@
 /** A ticket that makes way for a repair has the reason `cancelled`. Only its task shows that nobody gave the work up. */
 import { isAgentqError } from "../../errors.ts";
-import type { Result } from "../chain/messages.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { originalOf } from "../tasks/alternatives.ts";
-import { type Ledger, parentLink } from "../tasks/ledger/derive.ts";
-import type { LedgerOptions, QueueView } from "../tasks/ledger/read.ts";
+import type { Result } from "../queue/chain/messages.ts";
+import { REASONS } from "../queue/chain/reasons.ts";
+import { originalOf } from "../clone/tasks/alternatives.ts";
+import { type Ledger, parentLink } from "../clone/tasks/ledger/derive.ts";
+import type { LedgerOptions, QueueView } from "../clone/tasks/ledger/read.ts";
 import type { StatsDocument } from "./schemas.ts";
 
 /** Empty for any other ticket. */
@@ -46,7 +46,7 @@ export function withdrawalFinder(view: QueueView, options: LedgerOptions): Withd
     const { ticket } = result;
     if (ticket < from) {
       from = Math.max(0, ticket - Math.max(0, view.snapshot.next - ticket));
-      const { readLedger } = await import("../tasks/ledger/recall.ts");
+      const { readLedger } = await import("../clone/tasks/ledger/recall.ts");
       try {
         ledger = await readLedger(view, { ...options, from });
       } catch (error) {

@@ -16,7 +16,7 @@ import { isFileMode, parseTree } from "../../git/objects/tree.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { closest } from "../../platform/closest.ts";
 import { decodeSavedText } from "../../platform/text.ts";
-import { schemaProblem } from "../chain/schema-problem.ts";
+import { schemaProblem } from "../queue/chain/schema-problem.ts";
 import {
   branchConfigSchema,
   hostedCheckSchema,

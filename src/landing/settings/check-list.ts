@@ -1,8 +1,8 @@
 /** Which checks a ticket must pass, and whether this machine may run them. */
 import { hash } from "../../platform/hash.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { REASONS } from "../chain/reasons.ts";
+import type { TicketEntry } from "../queue/chain/chain.ts";
+import { REASONS } from "../queue/chain/reasons.ts";
 import type { Check, Left, Refusal } from "./types.ts";
 import { type BranchConfig, CONFIG_FILE, type LocalCheck } from "./branch-config.ts";
 import { pathMatcher } from "./path-patterns.ts";

@@ -1,7 +1,7 @@
 /** A check, and the answers for a ticket that does not pass or cannot be checked here. */
 import type { PlacedCommand } from "../../advice/text.ts";
 import type { Oid } from "../../git/types.ts";
-import type { VerifyRecord } from "../chain/messages.ts";
+import type { VerifyRecord } from "../queue/chain/messages.ts";
 
 /** One shell command that must exit 0. */
 export interface Check {

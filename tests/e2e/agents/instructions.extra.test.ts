@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
-import { AGENTS_SECTION, SKILL } from "../../../src/landing/setup/instructions.ts";
+import { AGENTS_SECTION, SKILL } from "../../../src/landing/setup/init/instructions.ts";
 import { TOKENS } from "../../helpers/dummy-secrets.ts";
 import { git, write } from "../../helpers/git.ts";
 import { run, runJson } from "../harness/agent.ts";

@@ -1,6 +1,6 @@
 /** A check that rewrites a tracked file has not tested what lands. */
 import assert from "node:assert/strict";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { WITH_GIT } from "../harness/lfs.ts";
 import { makeOrigin } from "../harness/origin.ts";

@@ -9,7 +9,7 @@ import { checkoutOf } from "../harness/checkout.ts";
 import { doctor } from "../harness/doctor.ts";
 import { logLines, makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 
 function project(clone = []) {
   const settings = initialSettings(

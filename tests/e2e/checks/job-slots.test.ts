@@ -1,7 +1,7 @@
 /** Projects that share one machine. */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, start } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";

@@ -1,7 +1,7 @@
 /** What agents see between the first failure of a check and the ticket's result. */
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { serveCounted } from "../harness/counted.ts";

@@ -7,8 +7,8 @@ import { fileURLToPath } from "node:url";
 import {
   branchConfigSchema,
   parseBranchConfig,
-} from "../../../src/landing/checks/branch-config.ts";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+} from "../../../src/landing/settings/branch-config.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { commit, git, tempDir } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import { matches, replay, stepsOf } from "./transcript.ts";

@@ -1,7 +1,7 @@
 /** Where an agent's checks run. */
 import { readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { checkoutsOf, checkoutsPlace } from "../../../src/landing/checks/checkouts.ts";
+import { checkoutsOf, checkoutsPlace } from "../../../src/landing/checks/checkouts/checkouts.ts";
 import type { Agent } from "./agent.ts";
 import type { TestOrigin } from "./origin.ts";
 

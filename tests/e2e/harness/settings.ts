@@ -1,6 +1,6 @@
 /** An origin has no `agentq.json` by default. The files that scripts/test/plan.ts lists also run with that of `init`. */
 import process from "node:process";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { sample } from "../../helpers/size.ts";
 
 export const WITH_INIT = process.env.AGENTQ_TEST_SETTINGS === "init";

@@ -1,6 +1,6 @@
 /** One queue, two tools: chains written and read by a client that knows only the shared fields. */
 import assert from "node:assert/strict";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { git } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { entries, readChain, results } from "../harness/chains.ts";

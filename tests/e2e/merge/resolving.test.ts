@@ -1,6 +1,6 @@
 /** Conflicts that are resolved without an agent: by name, or by a merge driver of the submitter's clone. */
 import assert from "node:assert/strict";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { git } from "../../helpers/git.ts";
 import { size } from "../../helpers/size.ts";
 import { runJson } from "../harness/agent.ts";

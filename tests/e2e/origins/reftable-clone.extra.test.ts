@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import process from "node:process";
 import { openRepository } from "../../../src/git/repository/repository.ts";
-import { readReflog } from "../../../src/landing/working-copy/mod.ts";
+import { readReflog } from "../../../src/landing/clone/working-copy/mod.ts";
 import { runJson, toolPath } from "../harness/agent.ts";
 import { makeOrigin, type TestOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";

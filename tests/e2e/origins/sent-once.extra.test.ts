@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { randomBytes } from "node:crypto";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { openOrigin } from "../../../src/git/transport/origin.ts";
-import { deepenToForks } from "../../../src/landing/storage/deepen.ts";
+import { deepenToForks } from "../../../src/landing/queue/objects/deepen.ts";
 import { git, tryGit } from "../../helpers/git.ts";
 import { size } from "../../helpers/size.ts";
 import { agentCommit, makeAgent, runJson } from "../harness/agent.ts";

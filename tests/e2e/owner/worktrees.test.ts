@@ -1,6 +1,6 @@
 /** The owner's morning: nine worktrees in every state. */
 import assert from "node:assert/strict";
-import { worktreesDocument } from "../../../src/landing/schemas.ts";
+import { worktreesDocument } from "../../../src/landing/reports/documents/schemas.ts";
 import { tempDir } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import { onTerminal, withoutAges, withReview } from "./helpers.ts";

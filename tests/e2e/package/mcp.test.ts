@@ -4,7 +4,7 @@ import { StdioClientTransport } from "@modelcontextprotocol/client/stdio";
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
-import { resultDocument } from "../../../src/landing/schemas.ts";
+import { resultDocument } from "../../../src/landing/reports/documents/schemas.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { addWorktree } from "../agents/laptop.ts";
 import { push, queue, taskWorld } from "../agents/tasks/steps.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
-import { tryDocument } from "../../../src/landing/setup/schemas.ts";
+import { tryDocument } from "../../../src/landing/setup/init/schemas.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
-import { HOST } from "../../../src/landing/train/facts.ts";
+import { HOST } from "../../../src/landing/lander/train/facts.ts";
 import { makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { withWorld } from "../submit/world.ts";

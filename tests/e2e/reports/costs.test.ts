@@ -6,7 +6,7 @@ import { test } from "node:test";
 import { describeResult } from "../../../cli/output/landing.ts";
 import { describeStatus } from "../../../cli/output/status.ts";
 import { slowRunAhead, timeLeft } from "../../../src/landing/reports/estimate.ts";
-import { statsDocument } from "../../../src/landing/schemas.ts";
+import { statsDocument } from "../../../src/landing/reports/documents/schemas.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";

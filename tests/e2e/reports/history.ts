@@ -2,7 +2,7 @@
 import { mkdirSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { deflateSync } from "node:zlib";
-import { nextSkipList } from "../../../src/landing/chain/skip.ts";
+import { nextSkipList } from "../../../src/landing/queue/chain/skip.ts";
 import { git } from "../../helpers/git.ts";
 import { chainCommit } from "../../landing/chain-fixture.ts";
 import { chainRef } from "../harness/origin.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import { pathToFileURL } from "node:url";
-import { reportDocument } from "../../../src/landing/schemas.ts";
+import { reportDocument } from "../../../src/landing/reports/documents/schemas.ts";
 import { agentCommit, makeAgent, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";

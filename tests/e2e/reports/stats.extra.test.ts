@@ -4,7 +4,7 @@ import { mkdirSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { addCheckpoint } from "../../../bench/fixtures/aged-queue.ts";
 import { makeLongQueue } from "../../../bench/fixtures/long-queue.ts";
-import { resultDocument, statsDocument } from "../../../src/landing/schemas.ts";
+import { resultDocument, statsDocument } from "../../../src/landing/reports/documents/schemas.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { git, tempDir } from "../../helpers/git.ts";
 import { size } from "../../helpers/size.ts";

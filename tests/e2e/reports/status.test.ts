@@ -4,7 +4,7 @@ import { writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { describeStatus } from "../../../cli/output/status.ts";
 import { frame } from "../../../cli/output/status-screen.ts";
-import { statusDocument } from "../../../src/landing/schemas.ts";
+import { statusDocument } from "../../../src/landing/reports/documents/schemas.ts";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { tempDir } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";

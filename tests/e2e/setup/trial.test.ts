@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
-import { initDocument } from "../../../src/landing/setup/schemas.ts";
+import { initDocument } from "../../../src/landing/setup/init/schemas.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { run, runJson } from "../harness/agent.ts";
 import { scenario } from "../harness/scenario.ts";

@@ -2,15 +2,15 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import {
   AGENTS_SECTION,
   approvalInstructions,
   SKILL,
-} from "../../../src/landing/setup/instructions.ts";
-import { upgradeInstructions } from "../../../src/landing/setup/upgrade/instructions.ts";
-import { upgradeSettings } from "../../../src/landing/setup/upgrade/settings.ts";
-import { LABEL_INSTRUCTIONS } from "../../../src/landing/setup/workflow.ts";
+} from "../../../src/landing/setup/init/instructions.ts";
+import { upgradeInstructions } from "../../../src/landing/setup/init/upgrade/instructions.ts";
+import { upgradeSettings } from "../../../src/landing/setup/init/upgrade/settings.ts";
+import { LABEL_INSTRUCTIONS } from "../../../src/landing/setup/init/workflow.ts";
 import { git, write } from "../../helpers/git.ts";
 import { releasedBinary, releasedFiles } from "../../helpers/released.ts";
 import { sample, size } from "../../helpers/size.ts";

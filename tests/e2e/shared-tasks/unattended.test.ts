@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { whenUnchanged } from "../../../src/landing/submission/background/time-limit.ts";
+import { whenUnchanged } from "../../../src/landing/client/submission/background/time-limit.ts";
 import { git, tempDir } from "../../helpers/git.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { processesOf, untilWaitersEnd } from "../harness/waiters.ts";

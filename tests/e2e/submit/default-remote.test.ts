@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openRepository } from "../../../src/git/repository/repository.ts";
-import { defaultRemote, settleRemote } from "../../../src/landing/call/default-remote.ts";
+import { defaultRemote, settleRemote } from "../../../src/landing/client/call/default-remote.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { withWorld } from "./world.ts";
 

@@ -1,8 +1,8 @@
 /** Settings that are too new, invalid or not at hand do not count as the oldest ones. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseRequirement } from "../../../src/landing/checks/read-requirement.ts";
-import { NEWEST } from "../../../src/landing/checks/requires.ts";
+import { parseRequirement } from "../../../src/landing/settings/read-requirement.ts";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "./world.ts";
 

@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import { join } from "node:path";
 import process from "node:process";
 import { openRepository } from "../../../src/git/repository/repository.ts";
-import { readReflog } from "../../../src/landing/working-copy/mod.ts";
+import { readReflog } from "../../../src/landing/clone/working-copy/mod.ts";
 import { commit, git, makeRepo, write } from "../../helpers/git.ts";
 import { type Agent, run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { WORKING_COPY_DOCUMENTS } from "../../../src/landing/working-copy/schemas.ts";
+import { WORKING_COPY_DOCUMENTS } from "../../../src/landing/clone/working-copy/schemas.ts";
 import { git, write } from "../../helpers/git.ts";
 import { overOne } from "../harness/transports.ts";
 import { type Agent, runJson } from "../harness/agent.ts";

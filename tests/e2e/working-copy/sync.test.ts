@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, utimesSync } from "node:fs";
 import { join } from "node:path";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { openOrigin } from "../../../src/git/transport/origin.ts";
-import { updateTrackingRef } from "../../../src/landing/working-copy/mod.ts";
+import { updateTrackingRef } from "../../../src/landing/clone/working-copy/mod.ts";
 import { git, write } from "../../helpers/git.ts";
 import { runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";

@@ -10,7 +10,7 @@ import { createRateLimiter } from "../../../src/git/transport/protocol/rate-limi
 import { sshFault } from "../../../src/git/transport/ssh/faults.ts";
 import { commit, git, gitEnv, makeRepo, tempDir } from "../../helpers/git.ts";
 import { serveGit } from "./server.ts";
-import { createContext, repositoryOpener } from "../../../src/landing/call/context.ts";
+import { createContext, repositoryOpener } from "../../../src/landing/client/call/context.ts";
 
 const limited = (details = {}) =>
   new AgentqError("server-error", "Too many requests.", { details: { status: 429, ...details } });

@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { parseBranchConfig } from "../../../src/landing/checks/branch-config.ts";
-import { listChecks } from "../../../src/landing/checks/check-list.ts";
-import { environmentWarnings } from "../../../src/landing/checks/environment-warnings.ts";
-import { pathMatcher } from "../../../src/landing/checks/path-patterns.ts";
-import { requiresAtLeast } from "../../../src/landing/checks/requires.ts";
-import { upgradeSettings } from "../../../src/landing/setup/upgrade/settings.ts";
+import { parseBranchConfig } from "../../../src/landing/settings/branch-config.ts";
+import { listChecks } from "../../../src/landing/settings/check-list.ts";
+import { environmentWarnings } from "../../../src/landing/checks/checkouts/environment-warnings.ts";
+import { pathMatcher } from "../../../src/landing/settings/path-patterns.ts";
+import { requiresAtLeast } from "../../../src/landing/settings/requires.ts";
+import { upgradeSettings } from "../../../src/landing/setup/init/upgrade/settings.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 import { ticketFor } from "./setting.ts";
 

@@ -3,9 +3,9 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { openRepository } from "../../../src/git/repository/repository.ts";
-import { sweepDeletedClones } from "../../../src/landing/storage/deleted-clones.ts";
-import { landingRepository } from "../../../src/landing/storage/landing-repository.ts";
-import { noteOwner } from "../../../src/landing/storage/owner.ts";
+import { sweepDeletedClones } from "../../../src/landing/queue/objects/deleted-clones.ts";
+import { landingRepository } from "../../../src/landing/queue/objects/landing-repository.ts";
+import { noteOwner } from "../../../src/landing/queue/objects/owner.ts";
 import { commit, git, makeRepo, tempDir, write } from "../../helpers/git.ts";
 
 const FOLDERS = ["clone-tasks", "clones", "refusals", "tasks"];

@@ -3,10 +3,10 @@ import fs from "node:fs";
 import { test } from "node:test";
 import { fit } from "../../../cli/mcp/size.ts";
 import { refusalDetails } from "../../../cli/output/landing.ts";
-import { REASONS } from "../../../src/landing/chain/reasons.ts";
-import { shortenLog } from "../../../src/landing/runs/excerpt.ts";
-import { failureDigest, failureNames } from "../../../src/landing/runs/failure-names.ts";
-import { createExcerpt } from "../../../src/landing/runs/output.ts";
+import { REASONS } from "../../../src/landing/queue/chain/reasons.ts";
+import { shortenLog } from "../../../src/landing/checks/runs/excerpt.ts";
+import { failureDigest, failureNames } from "../../../src/landing/checks/runs/failure-names.ts";
+import { createExcerpt } from "../../../src/landing/checks/runs/output.ts";
 
 const MESSAGE = "the total is off by one";
 const CLOSING = "a required check in agentq.json exited 1: make test";

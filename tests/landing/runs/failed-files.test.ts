@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
-import { isTestFile } from "../../../src/landing/checks/test-files.ts";
-import { failedFiles, isTracked, passedFiles } from "../../../src/landing/runs/failed-files.ts";
-import { takesNamesAsFilters } from "../../../src/landing/runs/reported-files.ts";
+import { isTestFile } from "../../../src/landing/settings/test-files.ts";
+import {
+  failedFiles,
+  isTracked,
+  passedFiles,
+} from "../../../src/landing/checks/runs/failed-files.ts";
+import { takesNamesAsFilters } from "../../../src/landing/checks/runs/reported-files.ts";
 import { project } from "./project.ts";
 import { openRunner } from "./setting.ts";
 

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openRepository } from "../../../src/git/repository/repository.ts";
-import { DEFAULT_CONFIG } from "../../../src/landing/checks/branch-config.ts";
-import { createInputHasher } from "../../../src/landing/checks/inputs.ts";
+import { DEFAULT_CONFIG } from "../../../src/landing/settings/branch-config.ts";
+import { createInputHasher } from "../../../src/landing/settings/inputs.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 
 const CONFIG = {

@@ -11,13 +11,13 @@ import {
   openLog,
   pruneLogs,
   readRunLog,
-} from "../../../src/landing/runs/logs.ts";
+} from "../../../src/landing/checks/runs/logs.ts";
 import {
   createExcerpt,
   MAX_REPORT_LINES,
   MAX_REPORT_SIZE,
   splitBlocks,
-} from "../../../src/landing/runs/output.ts";
+} from "../../../src/landing/checks/runs/output.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 
 const SECRET = "s3cr3t-Token-value";

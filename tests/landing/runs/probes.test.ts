@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
-import { failedTests, testFileOf } from "../../../src/landing/runs/failure-names.ts";
+import { failedTests, testFileOf } from "../../../src/landing/checks/runs/failure-names.ts";
 import { project } from "./project.ts";
 import { openRunner } from "./setting.ts";
 

@@ -2,9 +2,9 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
-import { testFileOf } from "../../../src/landing/runs/failure-names.ts";
-import { SKILL } from "../../../src/landing/setup/instructions.ts";
-import { inWholeRun } from "../../../src/landing/setup/probes/spelling.ts";
+import { testFileOf } from "../../../src/landing/checks/runs/failure-names.ts";
+import { SKILL } from "../../../src/landing/setup/init/instructions.ts";
+import { inWholeRun } from "../../../src/landing/setup/init/probes/spelling.ts";
 import { tempDir } from "../../helpers/git.ts";
 import { project } from "./project.ts";
 import { openRunner } from "./setting.ts";

@@ -4,8 +4,8 @@ import { join } from "node:path";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { openOrigin } from "../../../src/git/transport/origin.ts";
 import { hash } from "../../../src/platform/hash.ts";
-import { createCloneWorkspace } from "../../../src/landing/workspace/clone-workspace.ts";
-import { landingRepository } from "../../../src/landing/storage/landing-repository.ts";
+import { createCloneWorkspace } from "../../../src/landing/lander/workspace/clone-workspace.ts";
+import { landingRepository } from "../../../src/landing/queue/objects/landing-repository.ts";
 import { until as waitFor } from "../../e2e/harness/scenario.ts";
 
 export const signal = new AbortController().signal;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { triedPasses } from "../../../src/landing/runs/tried.ts";
+import { triedPasses } from "../../../src/landing/checks/runs/tried.ts";
 import { git, write } from "../../helpers/git.ts";
 import { project } from "./project.ts";
 import { isAlive, numbersIn, openRunner, signal, ticketFor, until } from "./setting.ts";

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { openSlotQueue } from "../../../src/landing/runs/slot-queue.ts";
+import { openSlotQueue } from "../../../src/landing/checks/runs/slot-queue.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 import { until } from "./setting.ts";
 

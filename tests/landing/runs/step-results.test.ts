@@ -1,7 +1,7 @@
 /** The last lines of a passing command show that it ran tests. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { recordStep } from "../../../src/landing/runs/step-results.ts";
+import { recordStep } from "../../../src/landing/checks/runs/step-results.ts";
 
 function lastLinesOf(output) {
   const recorder = recordStep({ command: "npm test" }, (text) => text);

@@ -1,7 +1,7 @@
 /** Which tickets are shown a failed run before it is explained. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { suspicionOf } from "../../../src/landing/train/unconfirmed.ts";
+import { suspicionOf } from "../../../src/landing/lander/train/unconfirmed.ts";
 
 const failed = (first, last, control = false) => ({
   machine: "here",

@@ -4,8 +4,8 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { takeWorktreeLock } from "../../../src/git/worktree/worktree-lock.ts";
-import { sweepState } from "../../../src/landing/checks/checkouts.ts";
-import { recordOwner } from "../../../src/landing/checks/unused-checkouts.ts";
+import { sweepState } from "../../../src/landing/checks/checkouts/checkouts.ts";
+import { recordOwner } from "../../../src/landing/checks/checkouts/unused-checkouts.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 
 /** Makes a checkout that was last used `days` ago, by the repository `owner`. */

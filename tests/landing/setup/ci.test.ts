@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readCommands } from "../../../src/landing/setup/shell.ts";
+import { readCommands } from "../../../src/landing/setup/init/shell.ts";
 import { stringify } from "yaml";
-import { readCi } from "../../../src/landing/setup/ci/steps.ts";
-import { planChecks } from "../../../src/landing/setup/plan.ts";
+import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
+import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { asConfig, projectOf } from "./project.ts";
 
 async function plan(files) {

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { detectChecks, detectSettings } from "../../../src/landing/setup/detect.ts";
+import { detectChecks, detectSettings } from "../../../src/landing/setup/init/detect.ts";
 import { asConfig, projectOf } from "./project.ts";
 
 const detect = (files, verifyCmd = undefined) =>

@@ -1,10 +1,10 @@
 /** Checks that pass without checking. Each rule begins with the ordinary work that it leaves alone. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pathMatcher } from "../../../src/landing/checks/path-patterns.ts";
-import { readCi } from "../../../src/landing/setup/ci/steps.ts";
-import { planChecks } from "../../../src/landing/setup/plan.ts";
-import { weakChecksIn } from "../../../src/landing/setup/weak-checks.ts";
+import { pathMatcher } from "../../../src/landing/settings/path-patterns.ts";
+import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
+import { planChecks } from "../../../src/landing/setup/init/plan.ts";
+import { weakChecksIn } from "../../../src/landing/setup/init/weak-checks.ts";
 import { projectOf } from "./project.ts";
 
 const warnings = (settings, files = {}) =>

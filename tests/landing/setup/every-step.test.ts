@@ -1,8 +1,8 @@
 /** Each step of a CI job that checks something is used or listed. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readCi } from "../../../src/landing/setup/ci/steps.ts";
-import { planChecks } from "../../../src/landing/setup/plan.ts";
+import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
+import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { projectOf } from "./project.ts";
 
 async function plan(...commands) {

@@ -1,16 +1,16 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { format } from "prettier";
-import { detectSettings } from "../../../src/landing/setup/detect.ts";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { detectSettings } from "../../../src/landing/setup/init/detect.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import {
   AGENTS_SECTION,
   approvalInstructions,
   SKILL,
-} from "../../../src/landing/setup/instructions.ts";
-import { layoutOf } from "../../../src/landing/setup/layout.ts";
-import { settingsText } from "../../../src/landing/setup/settings-text.ts";
-import { LABEL_INSTRUCTIONS, landerWorkflow } from "../../../src/landing/setup/workflow.ts";
+} from "../../../src/landing/setup/init/instructions.ts";
+import { layoutOf } from "../../../src/landing/setup/init/layout.ts";
+import { settingsText } from "../../../src/landing/setup/init/settings-text.ts";
+import { LABEL_INSTRUCTIONS, landerWorkflow } from "../../../src/landing/setup/init/workflow.ts";
 import { projectOf } from "./project.ts";
 
 const assertFormatted = async (filepath, text) =>

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hiddenInstructions } from "../../../src/landing/setup/instruction-files.ts";
-import { AGENTS_SECTION, CLAUDE_IMPORT } from "../../../src/landing/setup/instructions.ts";
+import { hiddenInstructions } from "../../../src/landing/setup/init/instruction-files.ts";
+import { AGENTS_SECTION, CLAUDE_IMPORT } from "../../../src/landing/setup/init/instructions.ts";
 import { projectOf } from "./project.ts";
 
 const hidden = (files) =>

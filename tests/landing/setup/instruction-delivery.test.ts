@@ -4,7 +4,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
 import { openClient } from "../../../mod.ts";
-import { AGENTS_SECTION } from "../../../src/landing/setup/instructions.ts";
+import { AGENTS_SECTION } from "../../../src/landing/setup/init/instructions.ts";
 import { makeRepo, tempDir, write } from "../../helpers/git.ts";
 
 /** The machine may have agentq installed. */

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { stringify } from "yaml";
-import { readCi } from "../../../src/landing/setup/ci/steps.ts";
-import { planChecks } from "../../../src/landing/setup/plan.ts";
+import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
+import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { projectOf } from "./project.ts";
 
 test("a runner keeps no option whose folder only the CI makes, and init names it", async () => {

@@ -3,9 +3,12 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { openRepository } from "../../../src/git/repository/repository.ts";
-import { parseBranchConfig } from "../../../src/landing/checks/branch-config.ts";
-import { copyLocalFiles, localFilesOfRun } from "../../../src/landing/checks/local-files.ts";
-import { missingPrograms } from "../../../src/landing/setup/programs.ts";
+import { parseBranchConfig } from "../../../src/landing/settings/branch-config.ts";
+import {
+  copyLocalFiles,
+  localFilesOfRun,
+} from "../../../src/landing/checks/checkouts/local-files.ts";
+import { missingPrograms } from "../../../src/landing/setup/init/programs.ts";
 import { commit, git, makeRepo, tempDir, write } from "../../helpers/git.ts";
 
 const config = (settings) => parseBranchConfig(Buffer.from(JSON.stringify(settings)));

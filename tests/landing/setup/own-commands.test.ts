@@ -1,9 +1,9 @@
 /** The checks are the project's own commands, as its CI runs them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readCi } from "../../../src/landing/setup/ci/steps.ts";
-import { kindsOfStep } from "../../../src/landing/setup/kinds.ts";
-import { planChecks } from "../../../src/landing/setup/plan.ts";
+import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
+import { kindsOfStep } from "../../../src/landing/setup/init/kinds.ts";
+import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { projectOf } from "./project.ts";
 
 const job = (steps, more = {}) => ({

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { expandBraces } from "../../../src/landing/checks/braces.ts";
-import { pathMatcher } from "../../../src/landing/checks/path-patterns.ts";
+import { expandBraces } from "../../../src/landing/settings/braces.ts";
+import { pathMatcher } from "../../../src/landing/settings/path-patterns.ts";
 
 test("braces expand, also when nested, unless they are plain text", () => {
   assert.deepEqual(expandBraces("{a,b{c,}}.{x,y}").sort(), [

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { stringify } from "yaml";
-import { readCi } from "../../../src/landing/setup/ci/steps.ts";
-import { planChecks } from "../../../src/landing/setup/plan.ts";
-import { inWholeRun } from "../../../src/landing/setup/probes/spelling.ts";
-import { missingPrograms } from "../../../src/landing/setup/programs.ts";
-import { weakChecksIn } from "../../../src/landing/setup/weak-checks.ts";
+import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
+import { planChecks } from "../../../src/landing/setup/init/plan.ts";
+import { inWholeRun } from "../../../src/landing/setup/init/probes/spelling.ts";
+import { missingPrograms } from "../../../src/landing/setup/init/programs.ts";
+import { weakChecksIn } from "../../../src/landing/setup/init/weak-checks.ts";
 import { asConfig, projectOf } from "./project.ts";
 
 const F = "$AGENTQ_FAILED";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { parseBranchConfig } from "../../../src/landing/checks/branch-config.ts";
+import { parseBranchConfig } from "../../../src/landing/settings/branch-config.ts";
 
 export function projectOf(files) {
   return {

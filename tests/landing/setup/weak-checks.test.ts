@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { test } from "node:test";
-import { weakChecksIn } from "../../../src/landing/setup/weak-checks.ts";
+import { weakChecksIn } from "../../../src/landing/setup/init/weak-checks.ts";
 import { projectOf } from "./project.ts";
 
 const problems = (run, files = {}, batch = 16) =>

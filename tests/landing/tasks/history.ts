@@ -1,10 +1,10 @@
 /** Writes a seeded history of tickets, results and decisions into a simulated origin, without any merge or check. */
 import { hash } from "node:crypto";
-import { chainCommit, genesisOf } from "../../../src/landing/chain/chain-commit.ts";
-import { prepareDecision } from "../../../src/landing/chain/decision-log.ts";
-import { listsAfter } from "../../../src/landing/chain/lists.ts";
-import { pushOnce } from "../../../src/landing/chain/push.ts";
-import { openQueue, readSnapshot } from "../../../src/landing/chain/snapshot.ts";
+import { chainCommit, genesisOf } from "../../../src/landing/queue/chain/chain-commit.ts";
+import { prepareDecision } from "../../../src/landing/queue/chain/decision-log.ts";
+import { listsAfter } from "../../../src/landing/queue/chain/lists.ts";
+import { pushOnce } from "../../../src/landing/queue/chain/push.ts";
+import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
 import "../../helpers/inline-digest.ts";
 import { createFakeOrigin, fakeCommit } from "../fake-origin.ts";
 

@@ -1,7 +1,7 @@
 /** When a waiter hears of a failure, and how retries are shared out. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { watchFailure } from "../../../src/landing/train/watch-failure.ts";
+import { watchFailure } from "../../../src/landing/lander/train/watch-failure.ts";
 import { size } from "../../helpers/size.ts";
 import { createFleet } from "./fleet.ts";
 

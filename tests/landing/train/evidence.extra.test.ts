@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { size } from "../../helpers/size.ts";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { createFleet, TTL } from "./fleet.ts";
 import { REQUIRED } from "./machine.ts";
 

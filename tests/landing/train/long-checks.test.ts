@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AgentqError } from "../../../src/errors.ts";
-import { recentAfter } from "../../../src/landing/train/recent.ts";
+import { recentAfter } from "../../../src/landing/lander/train/recent.ts";
 import { createFleet, TTL } from "./fleet.ts";
 
 const V = 3 * TTL;

@@ -8,9 +8,9 @@
 import { isAncestor } from "../../../src/git/history/history.ts";
 import { parseCommit, serializeCommit } from "../../../src/git/objects/commit.ts";
 import { hashObject } from "../../../src/git/objects/oid.ts";
-import { DEFAULT_CONFIG } from "../../../src/landing/checks/branch-config.ts";
-import { REASONS } from "../../../src/landing/lander/result.ts";
-import { admitChecks } from "../../../src/landing/checks/check-list.ts";
+import { DEFAULT_CONFIG } from "../../../src/landing/settings/branch-config.ts";
+import { REASONS } from "../../../src/landing/lander/loop/result.ts";
+import { admitChecks } from "../../../src/landing/settings/check-list.ts";
 
 export const REQUIRED = "required";
 export const RUN_MS = 4000;

@@ -27,8 +27,8 @@ const FAULTS = {
   "ends the train": ["train/train.ts", "car.endsTrain", "false"],
   "runs no ticket commands": ["train/cars.ts", "admitted?.why ?? null", "null"],
   "refuses ticket commands": ["train/cars.ts", 'admitted?.verdict === "refused"', "false"],
-  "cancelled just before": ["lander/publish.ts", "digest(paused, cancelled,", "digest(paused,"],
-  "an obstacle in a batch": ["lander/decide.ts", "if (obstacle)", "if (false)"],
+  "cancelled just before": ["loop/publish.ts", "digest(paused, cancelled,", "digest(paused,"],
+  "an obstacle in a batch": ["loop/decide.ts", "if (obstacle)", "if (false)"],
   "a fourth urgent ticket": ["train/order.ts", "urgentOnly || ", ""],
   "interruptions are limited": [
     "train/obstacles.ts",

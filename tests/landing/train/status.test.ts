@@ -5,7 +5,7 @@ import { problemsOf } from "../../../cli/output/status.ts";
 // `statusOf` loads these on demand, which simulated time would not wait for.
 import "../../../src/landing/reports/train-report.ts";
 import "../../../src/landing/reports/unconfirmed.ts";
-import { statusOf } from "../../../src/landing/status.ts";
+import { statusOf } from "../../../src/landing/reports/documents/status.ts";
 import { createFleet } from "./fleet.ts";
 import { RUN_MS } from "./machine.ts";
 

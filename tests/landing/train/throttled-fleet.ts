@@ -2,9 +2,9 @@
 import { AgentqError } from "../../../src/errors.ts";
 import { createRateLimiter } from "../../../src/git/transport/protocol/rate-limit.ts";
 import type { Origin, RefUpdate } from "../../../src/git/types.ts";
-import type { Result } from "../../../src/landing/chain/messages.ts";
-import { DEFAULT_TTL_MS } from "../../../src/landing/lease/lock.ts";
-import { initialSettings } from "../../../src/landing/setup/initial-settings.ts";
+import type { Result } from "../../../src/landing/queue/chain/messages.ts";
+import { DEFAULT_TTL_MS } from "../../../src/landing/queue/lease/lock.ts";
+import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { createFleet } from "./fleet.ts";
 import { OutdatedPush, rulesForPush } from "../../../src/git/transport/protocol/repeated-push.ts";
 

@@ -4,9 +4,9 @@ import { test } from "node:test";
 import { size } from "../../helpers/size.ts";
 import { createThrottledFleet } from "./throttled-fleet.ts";
 import { join } from "node:path";
-import { landerLiveness } from "../../../src/landing/lease/lander-liveness.ts";
+import { landerLiveness } from "../../../src/landing/queue/lease/lander-liveness.ts";
 import { tempDir } from "../../helpers/git.ts";
-import { renewalAge } from "../../../src/landing/train/claims.ts";
+import { renewalAge } from "../../../src/landing/lander/train/claims.ts";
 
 const MINUTE = 60_000;
 const SIX = ["a", "b", "c", "d", "e", "f"];

@@ -6,7 +6,11 @@ import type { Oid, PushOutcome, RefUpdate } from "../../../../src/git/types.ts";
 import { systemClock } from "../../../../src/platform/clock.ts";
 import { toAgentqError } from "../../../output/errors.ts";
 import type { ScratchBranch } from "./scratch-branch.ts";
-import { queueNames, unmetRule, WIDEST_PUSH } from "../../../../src/landing/client/diagnosis.ts";
+import {
+  queueNames,
+  unmetRule,
+  WIDEST_PUSH,
+} from "../../../../src/landing/client/commands/diagnosis.ts";
 
 const ATTEMPTS = 4;
 const PAUSE_MS = 500;

@@ -12,7 +12,7 @@ import {
   identityLine,
   initialSettings,
   queueNames,
-} from "../../../../src/landing/client/diagnosis.ts";
+} from "../../../../src/landing/client/commands/diagnosis.ts";
 import { randomBytes } from "../../../../src/platform/hash.ts";
 import type { Context } from "../../../context.ts";
 import { writeFirstCommit } from "../../scratch-agents.ts";

@@ -5,7 +5,7 @@
 import fs from "node:fs";
 import { isAbsolute, join } from "node:path";
 import * as z from "zod/mini";
-import type { Env } from "../../git/config/config-sources.ts";
+import type { Env } from "../../../git/config/config-sources.ts";
 
 const CARGO_VARIABLES = ["CARGO_TARGET_DIR", "CARGO_BUILD_TARGET_DIR", "CARGO_BUILD_BUILD_DIR"];
 

@@ -1,9 +1,9 @@
 /** Filters the lander's environment for checks, which run untrusted code in another worktree. */
-import { childEnvironment } from "../../git/repository/child-environment.ts";
-import { commandEntries } from "../../git/config/config-command.ts";
-import type { ConfigEntry } from "../../git/config/config-file.ts";
-import type { Env } from "../../git/config/config-sources.ts";
-import { holdsLogin, SECRET_SETTING } from "../../secrets/known-secrets.ts";
+import { childEnvironment } from "../../../git/repository/child-environment.ts";
+import { commandEntries } from "../../../git/config/config-command.ts";
+import type { ConfigEntry } from "../../../git/config/config-file.ts";
+import type { Env } from "../../../git/config/config-sources.ts";
+import { holdsLogin, SECRET_SETTING } from "../../../secrets/known-secrets.ts";
 
 const OPENS_THE_ORIGIN = /^AGENTQ_(TOKEN|REMOTE|BACKEND)$/;
 /** Git reads no such variable, but CI systems store git credentials under names like these. */

@@ -10,10 +10,10 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import type { KeepRule } from "../../git/checkout/clean.ts";
-import type { Oid } from "../../git/types.ts";
-import { takeWorktreeLock } from "../../git/worktree/worktree-lock.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
+import type { KeepRule } from "../../../git/checkout/clean.ts";
+import type { Oid } from "../../../git/types.ts";
+import { takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
 
 const NAME = "agentq-git";
 
@@ -109,8 +109,8 @@ export async function resetCheckout(
   keeps?: KeepRule,
 ): Promise<boolean> {
   if (attachedTo(path) !== gitDir) return false;
-  const { checkoutTree } = await import("../../git/checkout/checkout.ts");
-  const { openRepository } = await import("../../git/repository/repository.ts");
+  const { checkoutTree } = await import("../../../git/checkout/checkout.ts");
+  const { openRepository } = await import("../../../git/repository/repository.ts");
   try {
     for (const name of ["HEAD", "index", "index.lock"]) {
       fs.rmSync(join(gitDir, NAME, name), { force: true });

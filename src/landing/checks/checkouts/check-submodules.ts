@@ -8,14 +8,14 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { type ConfigEntry, quoteConfig, readConfig } from "../../git/config/config-file.ts";
-import { isSubmoduleName, isSubmoduleUrl } from "../../git/fsck/submodule-url.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import { isFileMode, parseTree } from "../../git/objects/tree.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { ioError } from "../../platform/fs/durable.ts";
-import { leadsTo } from "../storage/same-origin.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { type ConfigEntry, quoteConfig, readConfig } from "../../../git/config/config-file.ts";
+import { isSubmoduleName, isSubmoduleUrl } from "../../../git/fsck/submodule-url.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import { isFileMode, parseTree } from "../../../git/objects/tree.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { ioError } from "../../../platform/fs/durable.ts";
+import { leadsTo } from "../../queue/objects/same-origin.ts";
 
 /** Names and paths need not be UTF-8, so all text here is byte strings. */
 const bytes = (text: string) => Buffer.from(text).toString("latin1");

@@ -15,12 +15,12 @@
  */
 import fs from "node:fs";
 import { basename, dirname, isAbsolute, join } from "node:path";
-import type { Repository } from "../../git/repository/repository.ts";
-import { nodeOs } from "../../platform/builtins.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
-import { hash } from "../../platform/hash.ts";
-import { isNoexec } from "../../platform/fs/probe.ts";
-import { isReadOnly } from "../../platform/fs/read-only.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { nodeOs } from "../../../platform/builtins.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
+import { hash } from "../../../platform/hash.ts";
+import { isNoexec } from "../../../platform/fs/probe.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { namesIn, recordOwner, sweepCheckouts, sweepPools } from "./unused-checkouts.ts";
 
 export { removeCheckout } from "./unused-checkouts.ts";

@@ -1,8 +1,8 @@
 /** Finds settings of the environment that make checks load the lander's clone instead of the commit under test. */
 import fs from "node:fs";
 import { basename, delimiter, dirname, isAbsolute, join } from "node:path";
-import type { Env } from "../../git/config/config-sources.ts";
-import type { Repository } from "../../git/repository/repository.ts";
+import type { Env } from "../../../git/config/config-sources.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 import { realPath } from "./checkouts.ts";
 
 const SEARCH_PATHS = [

@@ -4,7 +4,7 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import type { Env } from "../../git/config/config-sources.ts";
+import type { Env } from "../../../git/config/config-sources.ts";
 import { isWritable, nearest } from "./checkouts.ts";
 
 /** A file that marks the tool's projects, the variable that moves its cache, and the default below the home. */

@@ -1,9 +1,9 @@
 /** The paths of a work tree that a clean checkout lacks because git ignores them. */
 import { dirname, join } from "node:path";
-import { readSparseIndex } from "../../git/index/index-file.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { repositoryIgnores, workTreeFiles } from "../../git/worktree/work-tree-settings.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
+import { readSparseIndex } from "../../../git/index/index-file.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { repositoryIgnores, workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
 
 export type IsIgnored = (path: string, isDirectory?: boolean) => boolean;
 

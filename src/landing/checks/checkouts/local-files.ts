@@ -1,14 +1,14 @@
 /** Gives checks the ignored files of the lander's clone that `localFiles` names, such as `.env`. */
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
-import { decodeSavedText } from "../../platform/text.ts";
-import { secretsIn } from "../../secrets/known-secrets.ts";
-import { branchConfigAt, readBranchConfig } from "./branch-config.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
+import { decodeSavedText } from "../../../platform/text.ts";
+import { secretsIn } from "../../../secrets/known-secrets.ts";
+import { branchConfigAt, readBranchConfig } from "../../settings/branch-config.ts";
 import { ignoredPaths } from "./ignored-paths.ts";
 
 export interface LocalFile {

@@ -2,16 +2,16 @@
 import { statfsSync } from "node:fs";
 import { homedir, tmpdir } from "node:os";
 import { basename, dirname } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { listWorktrees } from "../../git/worktree/worktree.ts";
-import { emptyWorktree } from "../../git/worktree/worktree-empty.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { listWorktrees } from "../../../git/worktree/worktree.ts";
+import { emptyWorktree } from "../../../git/worktree/worktree-empty.ts";
 import {
   isUnowned,
   takeWorktreeLock,
   type WorktreeLock,
-} from "../../git/worktree/worktree-lock.ts";
-import { errnoOf, ioError } from "../../platform/fs/durable.ts";
+} from "../../../git/worktree/worktree-lock.ts";
+import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 
 /** With less than this, a result cannot be recorded. */
 const LEAST = { bytes: 1 << 20, inodes: 32 };

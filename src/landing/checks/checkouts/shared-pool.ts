@@ -4,13 +4,13 @@
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import type { Repository } from "../../git/repository/repository.ts";
-import { nodeOs } from "../../platform/builtins.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
-import { makeBelow } from "../../platform/fs/make-below.ts";
-import { hash } from "../../platform/hash.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { nodeOs } from "../../../platform/builtins.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
+import { hash } from "../../../platform/hash.ts";
 import { checkoutsOf, type CheckoutsPlace } from "./checkouts.ts";
-import type { Check } from "./types.ts";
+import type { Check } from "../../settings/types.ts";
 
 type Clone = Pick<Repository, "commonDir">;
 

@@ -4,14 +4,14 @@
  */
 import fs from "node:fs";
 import { basename, join } from "node:path";
-import { ownerLiveness, readLock } from "../../git/transport/file/ref-lock.ts";
-import { emptyWorktree } from "../../git/worktree/worktree-empty.ts";
-import { takeWorktreeLock } from "../../git/worktree/worktree-lock.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { randomBytes } from "../../platform/hash.ts";
-import { attempt, isOrphan } from "../storage/owner.ts";
+import { ownerLiveness, readLock } from "../../../git/transport/file/ref-lock.ts";
+import { emptyWorktree } from "../../../git/worktree/worktree-empty.ts";
+import { takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { randomBytes } from "../../../platform/hash.ts";
+import { attempt, isOrphan } from "../../queue/objects/owner.ts";
 
-export { recordOwner } from "../storage/owner.ts";
+export { recordOwner } from "../../queue/objects/owner.ts";
 
 const POOL_NAME = /^[0-9a-f]{12}-([0-9a-f]{6})(-shared)?$/;
 /** The prefix of a checkout whose removal has begun. */

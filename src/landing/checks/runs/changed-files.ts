@@ -1,19 +1,19 @@
 /** Finds the tracked files that a run changed. Its checks then saw other content than the commit has. */
 import { join } from "node:path";
-import { readSparseIndex } from "../../git/index/index-file.ts";
-import { scanIndex } from "../../git/index/index-scan.ts";
-import { conversionFor } from "../../git/paths/eol.ts";
-import { shownPath } from "../../git/paths/path-quote.ts";
-import { openRepository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { compareFile } from "../../git/worktree/file-compare.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import { readSparseIndex } from "../../../git/index/index-file.ts";
+import { scanIndex } from "../../../git/index/index-scan.ts";
+import { conversionFor } from "../../../git/paths/eol.ts";
+import { shownPath } from "../../../git/paths/path-quote.ts";
+import { openRepository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { compareFile } from "../../../git/worktree/file-compare.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import {
   leafFiles,
   repositoryAttributes,
   workTreeSettings,
-} from "../../git/worktree/work-tree-settings.ts";
-import { pathText } from "../../merge/state.ts";
+} from "../../../git/worktree/work-tree-settings.ts";
+import { pathText } from "../../../merge/state.ts";
 import type { Checkout } from "./checkout-state.ts";
 import { quietly } from "./locks.ts";
 

@@ -2,16 +2,16 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { readSparseIndex } from "../../git/index/index-file.ts";
-import { hasId } from "../../git/objects/oid.ts";
-import { isGitlinkMode } from "../../git/objects/tree.ts";
-import { quotePath } from "../../git/paths/path-quote.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import type { Oid } from "../../git/types.ts";
-import { formatOf } from "../../git/objects/object-format.ts";
-import { hash } from "../../platform/hash.ts";
-import { cacheRule } from "../checks/cache.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
+import { readSparseIndex } from "../../../git/index/index-file.ts";
+import { hasId } from "../../../git/objects/oid.ts";
+import { isGitlinkMode } from "../../../git/objects/tree.ts";
+import { quotePath } from "../../../git/paths/path-quote.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import type { Oid } from "../../../git/types.ts";
+import { formatOf } from "../../../git/objects/object-format.ts";
+import { hash } from "../../../platform/hash.ts";
+import { cacheRule } from "../../settings/cache.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
 import { quietly } from "./locks.ts";
 import type { Check } from "./types.ts";
 

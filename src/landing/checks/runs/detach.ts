@@ -8,10 +8,10 @@
  */
 import type { Socket } from "node:net";
 import type { Readable } from "node:stream";
-import { nodeChildProcess } from "../../platform/builtins.ts";
-import { restoreVariables } from "../../platform/process/raw-environment.ts";
-import { helperCommand, RUN_ARGUMENT } from "../../platform/process/self.ts";
-import { shell } from "../../platform/process/shell.ts";
+import { nodeChildProcess } from "../../../platform/builtins.ts";
+import { restoreVariables } from "../../../platform/process/raw-environment.ts";
+import { helperCommand, RUN_ARGUMENT } from "../../../platform/process/self.ts";
+import { shell } from "../../../platform/process/shell.ts";
 import { handOver, quietly } from "./locks.ts";
 import type { Assignment } from "./supervise.ts";
 

@@ -2,14 +2,14 @@
  * Executes the checks of one run in a prepared checkout. Detached runs, tied runs and `Workspace.verify`
  * all come here.
  */
-import { commandName } from "../../advice/command.ts";
-import { isAgentqError } from "../../errors.ts";
-import type { KeepRule } from "../../git/checkout/clean.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { type CommandResult, GRACE_MS, runCommand } from "../../platform/process/process.ts";
-import { cacheRule } from "../checks/cache.ts";
-import { namesTicket } from "../checks/check-list.ts";
-import { copyLocalFiles, removeLocalFiles } from "../checks/local-files.ts";
+import { commandName } from "../../../advice/command.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { KeepRule } from "../../../git/checkout/clean.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { type CommandResult, GRACE_MS, runCommand } from "../../../platform/process/process.ts";
+import { cacheRule } from "../../settings/cache.ts";
+import { namesTicket } from "../../settings/check-list.ts";
+import { copyLocalFiles, removeLocalFiles } from "../checkouts/local-files.ts";
 import {
   assertRoom,
   diskNotes,
@@ -17,11 +17,11 @@ import {
   isFull,
   mentionsFullDisk,
   ranOutOfSpace,
-} from "../checks/reclaim.ts";
-import { assertSandboxWorks, unstartableSandbox } from "../checks/sandbox.ts";
-import { detachCheckRepository, resetCheckout } from "../checks/check-repository.ts";
-import { redactorFor } from "../../secrets/redactor.ts";
-import { assertIntact } from "../storage/own-damage.ts";
+} from "../checkouts/reclaim.ts";
+import { assertSandboxWorks, unstartableSandbox } from "../../settings/sandbox.ts";
+import { detachCheckRepository, resetCheckout } from "../checkouts/check-repository.ts";
+import { redactorFor } from "../../../secrets/redactor.ts";
+import { assertIntact } from "../../queue/objects/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
@@ -351,7 +351,7 @@ export async function execute(
   try {
     if (job.download) {
       say("downloading the branch's history for the checks");
-      const { downloadInRun } = await import("../storage/full-history.ts");
+      const { downloadInRun } = await import("../../queue/objects/full-history.ts");
       if (!await downloadInRun(job.download, signal)) {
         throw new Interruption("the run could not download the history");
       }

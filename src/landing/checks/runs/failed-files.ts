@@ -1,6 +1,6 @@
 /** Finds the test files of a commit in the output of a check, whichever runner printed them. */
 import { posix } from "node:path";
-import { hasTestName, isTestFile } from "../checks/test-files.ts";
+import { hasTestName, isTestFile } from "../../settings/test-files.ts";
 import { failedTests, testFileOf } from "./failure-names.ts";
 import { failedFilesIn, passedFilesIn, tracedFiles } from "./reported-files.ts";
 

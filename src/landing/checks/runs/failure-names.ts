@@ -2,7 +2,7 @@
  * Tells whether two runs failed in the same way, from the tests and files that their output names. The names never
  * say which ticket is at fault. Output in an unknown format names nothing, which only costs a retry.
  */
-import { hash } from "../../platform/hash.ts";
+import { hash } from "../../../platform/hash.ts";
 
 /** Each pattern captures a name. Summaries such as "1 failed" must not match, because any two failures share them. */
 const NAMED: readonly RegExp[] = [

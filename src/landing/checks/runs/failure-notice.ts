@@ -1,6 +1,6 @@
 /** How messages describe a failure that has no result yet, and the other tasks that it involves. */
-import { groupBy } from "../../platform/group-by.ts";
-import { taskOrTicketName } from "../chain/task-names.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import { taskOrTicketName } from "../../queue/chain/task-names.ts";
 import { labelOf } from "./labels.ts";
 import { hostOfMachine } from "./machine-name.ts";
 

@@ -12,11 +12,11 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { noteAdded } from "../../git/checkout/checkout-journal.ts";
-import { readMark, writeMark } from "../../git/worktree/worktree-admin.ts";
-import { copyIndex, keepIndex, keptIndex } from "../../git/worktree/worktree-index.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
-import { randomBytes } from "../../platform/hash.ts";
+import { noteAdded } from "../../../git/checkout/checkout-journal.ts";
+import { readMark, writeMark } from "../../../git/worktree/worktree-admin.ts";
+import { copyIndex, keepIndex, keptIndex } from "../../../git/worktree/worktree-index.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
+import { randomBytes } from "../../../platform/hash.ts";
 import { CACHE_STATES, readCacheState, writeCacheState } from "./cache-state.ts";
 import { type Checkout, forgetSetup, setupStampPath } from "./checkout-state.ts";
 import { quietly } from "./locks.ts";

@@ -1,11 +1,11 @@
 /** Measures for a lander whether the host's CPUs are full. train/shared-host.ts decides what follows from that. */
-import { systemClock } from "../../platform/clock.ts";
+import { systemClock } from "../../../platform/clock.ts";
 import {
   type CpuTimes,
   kernelId,
   readCpuTimes,
   wereCpusFull,
-} from "../../platform/process/cpu-load.ts";
+} from "../../../platform/process/cpu-load.ts";
 
 /** `unknown` lasts until enough time has been measured. */
 export type Load = "full" | "free" | "unknown";

@@ -1,11 +1,11 @@
 /** What one run has to do, and what its checks get to know. A job is plain JSON, so that it can be sent to another process. */
 import fs from "node:fs";
 import { join } from "node:path";
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import { quietly } from "./locks.ts";
-import type { LocalFile } from "../checks/local-files.ts";
-import type { HistoryDownload } from "../storage/full-history.ts";
-import type { RepositoryStamp } from "../storage/own-damage.ts";
+import type { LocalFile } from "../checkouts/local-files.ts";
+import type { HistoryDownload } from "../../queue/objects/full-history.ts";
+import type { RepositoryStamp } from "../../queue/objects/own-damage.ts";
 import { trackedIn } from "./checkout-state.ts";
 import {
   type FailedCheckout,

@@ -14,12 +14,12 @@ import {
   newLockText,
   ownerLiveness,
   readLock,
-} from "../../git/transport/file/ref-lock.ts";
-import { BEAT_MS, SILENCE_MS, takeWorktreeLock } from "../../git/worktree/worktree-lock.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { randomBytes } from "../../platform/hash.ts";
-import { hostProbe, processIdentity } from "../../platform/process/host.ts";
-import { endedLives, showLife } from "../../platform/process/liveness.ts";
+} from "../../../git/transport/file/ref-lock.ts";
+import { BEAT_MS, SILENCE_MS, takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { randomBytes } from "../../../platform/hash.ts";
+import { hostProbe, processIdentity } from "../../../platform/process/host.ts";
+import { endedLives, showLife } from "../../../platform/process/liveness.ts";
 
 export interface Lock {
   readonly path: string;

@@ -5,8 +5,8 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { errnoOf, ioError } from "../../platform/fs/durable.ts";
-import { randomBytes } from "../../platform/hash.ts";
+import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
+import { randomBytes } from "../../../platform/hash.ts";
 
 const MIB = 1024 * 1024;
 export const LOG_LIMITS = {

@@ -1,6 +1,6 @@
 /** The names under which a machine posts its runs. */
-import { nodeOs } from "../../platform/builtins.ts";
-import { hash } from "../../platform/hash.ts";
+import { nodeOs } from "../../../platform/builtins.ts";
+import { hash } from "../../../platform/hash.ts";
 
 export function machineName(parts: readonly unknown[]): string {
   const host = nodeOs().hostname();

@@ -3,7 +3,7 @@
  * inside a secret, so no cut can leave a part of a secret that redaction would miss.
  */
 import { Buffer } from "node:buffer";
-import { expectMuchWork } from "../../platform/jit.ts";
+import { expectMuchWork } from "../../../platform/jit.ts";
 import {
   chooseLines,
   clip,

@@ -2,7 +2,7 @@
  * Runners such as pytest run any file that is named, even one that their settings leave out because it wipes a database.
  * So a probe may name only a file that a whole run has reported, unless the runner takes names as filters.
  */
-import { isTestFile } from "../checks/test-files.ts";
+import { isTestFile } from "../../settings/test-files.ts";
 import { testFileOf } from "./failure-names.ts";
 
 const LAUNCHER = String

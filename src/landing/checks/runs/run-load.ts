@@ -1,11 +1,11 @@
 /** Watches the host's CPUs during one run: how long they are full, and whether the run's checks need them. */
-import { formatDuration } from "../../platform/format.ts";
+import { formatDuration } from "../../../platform/format.ts";
 import {
   hasRunnableDescendant,
   readCpuTimes,
   ticksOfExitedChildren,
   wereCpusFull,
-} from "../../platform/process/cpu-load.ts";
+} from "../../../platform/process/cpu-load.ts";
 
 export interface RunLoad {
   /** The CPUs have been full for at least half of the run so far. */

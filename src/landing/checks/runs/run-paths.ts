@@ -1,6 +1,6 @@
 /** Where a queue's runs are recorded. `status` looks there without loading the run store. */
 import { join } from "node:path";
-import { hash } from "../../platform/hash.ts";
+import { hash } from "../../../platform/hash.ts";
 
 /** Identifies a queue among those that share a state directory. */
 export const queueKey = (url: string, lockRef?: string): string => JSON.stringify([url, lockRef]);

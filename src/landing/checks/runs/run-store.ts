@@ -17,7 +17,7 @@
 import fs from "node:fs";
 import { basename, join } from "node:path";
 import * as z from "zod/mini";
-import { hash, randomBytes } from "../../platform/hash.ts";
+import { hash, randomBytes } from "../../../platform/hash.ts";
 import { MARK_SUFFIX } from "./leftovers.ts";
 import { isHeld, livesIn, type Lock, pruneLives, quietly, takeLock } from "./locks.ts";
 import { isRunId, logDirectory, logPath, pruneLogs } from "./logs.ts";

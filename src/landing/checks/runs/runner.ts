@@ -5,9 +5,9 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { GRACE_MS } from "../../platform/process/process.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { GRACE_MS } from "../../../platform/process/process.ts";
 import type { Job } from "./execute.ts";
 import { detach } from "./detach.ts";
 import { execute } from "./execute.ts";

@@ -2,8 +2,8 @@
  * Orders the checks of a run, and keeps them from affecting each other. Each check should find the files
  * that it would find if its ticket were alone in the run.
  */
-import type { KeepRule } from "../../git/checkout/clean.ts";
-import { cacheRule } from "../checks/cache.ts";
+import type { KeepRule } from "../../../git/checkout/clean.ts";
+import { cacheRule } from "../../settings/cache.ts";
 import type { Check, RunRequest } from "./types.ts";
 
 /** Required checks come first, in the order of `agentq.json`, whichever tickets they apply to. */

@@ -10,7 +10,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { hash, randomBytes } from "../../platform/hash.ts";
+import { hash, randomBytes } from "../../../platform/hash.ts";
 import { quietly } from "./locks.ts";
 import { namesIn, readJson } from "./state-files.ts";
 

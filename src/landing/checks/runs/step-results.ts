@@ -1,5 +1,5 @@
 /** What each command of a run did. A pass proves little until somebody has seen that the command ran tests. */
-import type { CommandResult } from "../../platform/process/process.ts";
+import type { CommandResult } from "../../../platform/process/process.ts";
 import { clip } from "./excerpt.ts";
 import { createExcerpt, type Redact } from "./output.ts";
 import type { Step } from "./step.ts";

@@ -1,5 +1,5 @@
 /** One command of a run, and how its failure is described. */
-import type { CommandResult } from "../../platform/process/process.ts";
+import type { CommandResult } from "../../../platform/process/process.ts";
 import type { Check } from "./types.ts";
 
 /** A check, or the setup before it, which has the check's id. */

@@ -1,10 +1,10 @@
 /** Supervises one run in the process that owns it: holds its locks, executes it and records its outcome. */
 import fs from "node:fs";
-import { AgentqError, ERROR_KINDS, type ErrorCode, isAgentqError } from "../../errors.ts";
-import { endUse } from "../../git/worktree/worktree-admin.ts";
-import { errnoOf } from "../../platform/fs/durable.ts";
-import { systemError } from "../../platform/system-error.ts";
-import { redactorFor } from "../../secrets/redactor.ts";
+import { AgentqError, ERROR_KINDS, type ErrorCode, isAgentqError } from "../../../errors.ts";
+import { endUse } from "../../../git/worktree/worktree-admin.ts";
+import { errnoOf } from "../../../platform/fs/durable.ts";
+import { systemError } from "../../../platform/system-error.ts";
+import { redactorFor } from "../../../secrets/redactor.ts";
 import { execute, type ExecuteOptions, type Job } from "./execute.ts";
 import { watchLeftovers } from "./leftovers.ts";
 import { adopt, quietly } from "./locks.ts";

@@ -1,7 +1,7 @@
 /** Remembers for an hour what passed in `agentq try`, with one file in `<state>/runs/tried` for each candidate and base. */
 import fs from "node:fs";
 import { join } from "node:path";
-import { hash } from "../../platform/hash.ts";
+import { hash } from "../../../platform/hash.ts";
 import { quietly } from "./locks.ts";
 import type { RunRequest } from "./types.ts";
 

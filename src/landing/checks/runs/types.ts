@@ -2,10 +2,10 @@
  * A run executes a list of checks on one commit. The lander decides which runs are needed and what
  * their outcomes mean. A runner executes them on this machine and remembers the outcomes.
  */
-import type { Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { VerifyRecord } from "../chain/messages.ts";
-import type { Check } from "../checks/types.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { VerifyRecord } from "../../queue/chain/messages.ts";
+import type { Check } from "../../settings/types.ts";
 import type { HostLoad } from "./host-load.ts";
 import type { StepResult } from "./step-schema.ts";
 

@@ -4,7 +4,7 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import { randomBytes } from "../../platform/hash.ts";
+import { randomBytes } from "../../../platform/hash.ts";
 import { quietly } from "./locks.ts";
 
 const VALID_MS = 15_000;

@@ -1,5 +1,5 @@
 /** Work that runs beside a call's own, which never waits for it or fails with it. A call has one piece at a time. */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError } from "../../../errors.ts";
 import { type Context, toAgentqError } from "./context.ts";
 
 /** How long a call that has reported its result waits for the rest. */

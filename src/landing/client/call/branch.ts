@@ -7,17 +7,17 @@
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { hash } from "../../platform/hash.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { newestResult } from "../chain/early.ts";
-import { openQueue, type Queue } from "../chain/snapshot.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { lastLanded } from "../lease/branch-state.ts";
-import { isOwn, isSameOrigin, type SubmitPlace } from "../outbox/matching.ts";
-import { openOutbox, type SubmissionRecord } from "../outbox/submissions.ts";
-import { currentLine, lastSeenTip } from "../working-copy/switch/lines.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { hash } from "../../../platform/hash.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { newestResult } from "../../queue/chain/early.ts";
+import { openQueue, type Queue } from "../../queue/chain/snapshot.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { lastLanded } from "../../queue/lease/branch-state.ts";
+import { isOwn, isSameOrigin, type SubmitPlace } from "../../clone/outbox/matching.ts";
+import { openOutbox, type SubmissionRecord } from "../../clone/outbox/submissions.ts";
+import { currentLine, lastSeenTip } from "../../clone/working-copy/switch/lines.ts";
 import type { Context } from "./context.ts";
 import { type LandingSession, openSession, placeOf, reaches, stateOrNull } from "./session.ts";
 
@@ -93,7 +93,7 @@ export async function branchOfNumbers(context: Context): Promise<string | null> 
   const clone = context.branch === null ? context.repositoryOrNull() : null;
   const line = clone?.workTree ? currentLine(clone, context.remote) : null;
   if (clone === null || line === null) return null;
-  const { requirementAt } = await import("../checks/read-requirement.ts");
+  const { requirementAt } = await import("../../settings/read-requirement.ts");
   const usual = lastSeenTip(clone, context.remote, line.usual) ?? line.fork;
   try {
     return isEnabled(requirementAt(clone.objects, usual), "numbersOfLine") ? line.branch : null;

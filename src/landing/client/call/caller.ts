@@ -1,6 +1,6 @@
 /** The flags of a call that the commands which it suggests keep. */
-import { type Flags, KEPT_FLAGS } from "../../advice/command.ts";
-import { redactUrl } from "../../git/transport/remote.ts";
+import { type Flags, KEPT_FLAGS } from "../../../advice/command.ts";
+import { redactUrl } from "../../../git/transport/remote.ts";
 import type { Context } from "./context.ts";
 
 /** The flags that select the context's queue. */

@@ -2,15 +2,15 @@
  * Writes the checkpoint of the tasks in the background of a call, in a push of its own. Whoever publishes a 16th
  * result does that. So does `purge`, and `submit --key` once the checkpoint is 48 results old.
  */
-import { createChainReader } from "../chain/chain.ts";
-import { type Queue, readSnapshot } from "../chain/snapshot.ts";
+import { createChainReader } from "../../queue/chain/chain.ts";
+import { type Queue, readSnapshot } from "../../queue/chain/snapshot.ts";
 import { startBackgroundWork } from "./background-work.ts";
 import type { Context } from "./context.ts";
 import { stateOrNull } from "./session.ts";
 
 export function startCheckpoint(context: Context, shared: Queue): void {
   startBackgroundWork(context, "writing the checkpoint", async (signal) => {
-    const { writeCheckpoint } = await import("../tasks/ledger/summarize.ts");
+    const { writeCheckpoint } = await import("../../clone/tasks/ledger/summarize.ts");
     // A lander trims the cache of its own reader at any time.
     const known = { get: shared.chains.commits.get, put() {}, save() {} };
     const queue = { ...shared, chains: createChainReader(shared.origin, known) };

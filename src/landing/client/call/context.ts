@@ -1,31 +1,31 @@
 /** The settings of one client call, and the repository and origin that they name. Both open on first use. */
 import { isAbsolute, join } from "node:path";
-import type { Flags } from "../../advice/command.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { GitConfig } from "../../git/config/config.ts";
-import { refuseForeign } from "../../git/repository/ownership.ts";
+import type { Flags } from "../../../advice/command.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { GitConfig } from "../../../git/config/config.ts";
+import { refuseForeign } from "../../../git/repository/ownership.ts";
 import {
   openConfigOnly,
   openRepository,
   type Repository,
-} from "../../git/repository/repository.ts";
-import type { OriginOptions } from "../../git/transport/origin.ts";
-import type { Origin } from "../../git/types.ts";
-import { nodeOs } from "../../platform/builtins.ts";
+} from "../../../git/repository/repository.ts";
+import type { OriginOptions } from "../../../git/transport/origin.ts";
+import type { Origin } from "../../../git/types.ts";
+import { nodeOs } from "../../../platform/builtins.ts";
 import {
   absolutePath,
   currentDirectory,
   currentDirectoryOrNull,
-} from "../../platform/fs/directory.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { systemError } from "../../platform/system-error.ts";
-import { keepOutOfCommits, writableStateDirectory } from "../setup/state-directory.ts";
+} from "../../../platform/fs/directory.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { systemError } from "../../../platform/system-error.ts";
+import { keepOutOfCommits, writableStateDirectory } from "../../setup/init/state-directory.ts";
 import { defaultRemote, type RemoteChoice, settleRemote } from "./default-remote.ts";
 import type { DeliveryLimit } from "./delivery-limit.ts";
 import { reportingWaits } from "./slow-origin.ts";
 import { type SharedThrottle, sharedThrottle } from "./shared-throttle.ts";
 
-export { submissionInDoubt } from "../outbox/in-flight.ts";
+export { submissionInDoubt } from "../../clone/outbox/in-flight.ts";
 
 /** Receives the messages of a call. */
 export interface Progress {
@@ -122,7 +122,7 @@ export function createContext(
         if (!isAgentqError(error, "remote-unknown")) throw error;
         if (repository !== null) {
           const { DETACHED_COPY_ADVICE: hint, isDetachedCopy } = await import(
-            "../setup/detached-copy.ts"
+            "../../setup/init/detached-copy.ts"
           );
           if (!isDetachedCopy(repository)) throw error;
           throw new AgentqError(error.code, error.message, { hint, details: { remote } });
@@ -202,8 +202,8 @@ export async function openReportingOrigin(
   options: OriginOptions,
   { line }: Progress,
 ): Promise<Origin> {
-  const { openOrigin } = await import("../../git/transport/origin.ts");
-  const { LAG_MS } = await import("../../git/transport/stale-reads.ts");
+  const { openOrigin } = await import("../../../git/transport/origin.ts");
+  const { LAG_MS } = await import("../../../git/transport/stale-reads.ts");
   // A fleet's lease must outlast the lag of its replicas, so a shorter lease bounds that lag for every command.
   const leaseMs = Number(process.env.AGENTQ_LEASE_TTL) * 1000;
   const stale = leaseMs > 0 ? Math.min(leaseMs, LAG_MS) : LAG_MS;
@@ -215,7 +215,7 @@ export async function openReportingOrigin(
 
 /** Returns where the context's remote leads, or null if it is unusable. */
 export async function originUrlOrNull(context: Context): Promise<string | null> {
-  const { originUrl } = await import("../../git/transport/origin.ts");
+  const { originUrl } = await import("../../../git/transport/origin.ts");
   try {
     const clone = context.repositoryOrNull();
     return clone ? originUrl(clone, context.remote) : (await context.origin()).url;

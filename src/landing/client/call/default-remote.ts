@@ -5,12 +5,12 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { configuredPushRemote } from "../../git/repository/push-remote.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { errnoOf, replaceFileDurable } from "../../platform/fs/durable.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { taskDirectories } from "../tasks/directories.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { configuredPushRemote } from "../../../git/repository/push-remote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { errnoOf, replaceFileDurable } from "../../../platform/fs/durable.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { taskDirectories } from "../../clone/tasks/directories.ts";
 
 const RECORD = "agentq-remote";
 const NAMES_REMOTE = /^(?:branch\..+\.(?:push)?remote|remote\.pushdefault)$/;

@@ -1,6 +1,6 @@
 /** Keeps the deliveries of one `wait` to its timeout. An interrupted push stays in the outbox, and gets only one ticket. */
-import { AgentqError } from "../../errors.ts";
-import { systemClock } from "../../platform/clock.ts";
+import { AgentqError } from "../../../errors.ts";
+import { systemClock } from "../../../platform/clock.ts";
 
 /** The least time that a delivery gets, so that `--wait-timeout 0` still delivers to a healthy origin. */
 const GRACE_MS = 5000;

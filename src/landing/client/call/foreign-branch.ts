@@ -1,10 +1,10 @@
 /** Tells a branch that somebody else has published, such as a release branch, from this clone's own feature branch. */
-import { isAgentqError } from "../../errors.ts";
-import { isAncestor } from "../../git/history/history.ts";
-import { readReflog, type ReflogEntry } from "../../git/refs/reflog.ts";
-import { requirementAt } from "../checks/read-requirement.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { trackingRefOf } from "../working-copy/tracking.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
+import { requirementAt } from "../../settings/read-requirement.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { trackingRefOf } from "../../clone/working-copy/tracking.ts";
 import type { Context } from "./context.ts";
 
 /** Whether the reflog of a tracking ref begins with the push that made the branch. A clone writes no entry. */

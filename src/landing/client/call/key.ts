@@ -1,5 +1,5 @@
 /** The limits of a job's key. */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError } from "../../../errors.ts";
 
 const MAX_KEY = 200;
 

@@ -1,20 +1,20 @@
 /** Sets up a call to land tickets: the lander's options and its workspace. */
 import type * as z from "zod/mini";
 import { join } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { directoryId } from "../../platform/fs/mount.ts";
-import { hash } from "../../platform/hash.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Queue } from "../chain/snapshot.ts";
-import type { DutyOptions } from "../lander/lander-options.ts";
-import { landerLiveness } from "../lease/lander-liveness.ts";
-import { isOwn } from "../outbox/matching.ts";
-import { openOutbox } from "../outbox/submissions.ts";
-import { participantId } from "../submit/participant.ts";
-import type { CloneWorkspaceOptions } from "../workspace/clone-workspace.ts";
-import type { OpenHost } from "../workspace/hosted.ts";
-import type { Workspace } from "../workspace/workspace.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { directoryId } from "../../../platform/fs/mount.ts";
+import { hash } from "../../../platform/hash.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
+import type { DutyOptions } from "../../lander/loop/lander-options.ts";
+import { landerLiveness } from "../../queue/lease/lander-liveness.ts";
+import { isOwn } from "../../clone/outbox/matching.ts";
+import { openOutbox } from "../../clone/outbox/submissions.ts";
+import { participantId } from "../../clone/enqueue/participant.ts";
+import type { CloneWorkspaceOptions } from "../../lander/workspace/clone-workspace.ts";
+import type { OpenHost } from "../../lander/workspace/hosted.ts";
+import type { Workspace } from "../../lander/workspace/workspace.ts";
 import { startCheckpoint } from "./checkpoint.ts";
 import type { Context } from "./context.ts";
 import type { landerOptions } from "./options.ts";
@@ -69,7 +69,7 @@ async function openWorkspace(
   options: LanderOptions,
   session: LandingSession,
 ): Promise<Workspace> {
-  const { createCloneWorkspace } = await import("../workspace/clone-workspace.ts");
+  const { createCloneWorkspace } = await import("../../lander/workspace/clone-workspace.ts");
   const decoder = new TextDecoder();
   const shallow = await session.origin.shallow?.(context.signal);
   const repository = await recentRepository(context, session.origin, shallow);
@@ -99,8 +99,8 @@ async function openWorkspace(
 
 function hostOpener(context: Context, queue: Queue, workspace: () => Workspace): OpenHost {
   return async (config, signal) => {
-    const { connectHost } = await import("../hosts/connect.ts");
-    const { openHostedBranch } = await import("../hosts/hosted-branch.ts");
+    const { connectHost } = await import("../../lander/hosts/connect.ts");
+    const { openHostedBranch } = await import("../../lander/hosts/hosted-branch.ts");
     const host = await connectHost(context, queue.names.branchName, config.hosted?.host);
     const { warn, line: onProgress } = context.progress;
     const history = workspace();

@@ -1,11 +1,11 @@
 /** Gives a call the branch of the line of commits that HEAD is on. See working-copy/switch/lines.ts. */
-import { isAgentqError } from "../../errors.ts";
-import { commitsBetween, isAncestor, mergeBases } from "../../git/history/history.ts";
-import { isRefName } from "../../git/refs/ref-name.ts";
-import { resolveCommit } from "../../git/refs/revision.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { isReadOnly } from "../../platform/fs/read-only.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { commitsBetween, isAncestor, mergeBases } from "../../../git/history/history.ts";
+import { isRefName } from "../../../git/refs/ref-name.ts";
+import { resolveCommit } from "../../../git/refs/revision.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import {
   currentLine,
   hasLeftLine,
@@ -13,13 +13,13 @@ import {
   shortName,
   trackedBy,
   withLine,
-} from "../working-copy/switch/lines.ts";
+} from "../../clone/working-copy/switch/lines.ts";
 import {
   hasSwitchJournal,
   type Line,
   readNotes,
   writeNotes,
-} from "../working-copy/switch/notes.ts";
+} from "../../clone/working-copy/switch/notes.ts";
 import type { Context } from "./context.ts";
 import type { Call } from "./options.ts";
 import { tasksOf } from "./tasks.ts";
@@ -33,7 +33,7 @@ export async function followLine(context: Call<unknown>, revision = "HEAD"): Pro
   const repository = context.repositoryOrNull();
   if (!repository?.workTree) return;
   if (hasSwitchJournal(repository)) {
-    const { openWorkingCopy } = await import("../working-copy/state.ts");
+    const { openWorkingCopy } = await import("../../clone/working-copy/state.ts");
     for (const warning of openWorkingCopy(repository).warnings) context.progress.warn(warning);
   }
   const line = context.namesBranch ? null : currentLine(repository, context.remote);
@@ -110,8 +110,8 @@ export async function noteLine(context: Call<unknown>): Promise<void> {
   if (!context.namesBranch || branch === null || head === null || isReadOnly(gitDir)) return;
   const tip = lastSeenTip(repository, remote, branch);
   if (tip === null || trackedBy(repository, remote, local) !== null) return;
-  const { requirementAt } = await import("../checks/read-requirement.ts");
-  const { isEnabled } = await import("../checks/requires.ts");
+  const { requirementAt } = await import("../../settings/read-requirement.ts");
+  const { isEnabled } = await import("../../settings/requires.ts");
   try {
     const isRecorded = currentLine(repository, remote) !== null;
     if (!isRecorded && !isEnabled(requirementAt(objects, tip), "separateTasks")) return;

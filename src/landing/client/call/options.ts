@@ -1,7 +1,7 @@
 /** Option schemas and callbacks that several client methods share. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import type { Input } from "../../platform/fs/inputs.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Input } from "../../../platform/fs/inputs.ts";
 import type { Context, Progress, Settings } from "./context.ts";
 
 export interface ProgressEvent {

@@ -1,8 +1,8 @@
 /** Reads the files of a few commits with a full clone, a shallow one or none. It changes no clone. */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { peek } from "../../git/history/shallow-fetch.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { peek } from "../../../git/history/shallow-fetch.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
 import type { Context } from "./context.ts";
 
 /**

@@ -1,18 +1,23 @@
 /** What the client's methods share: the queue that the settings name, the outbox, and a repository to work in. */
 import { existsSync, realpathSync } from "node:fs";
 import { basename, join } from "node:path";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { GitConfig } from "../../git/config/config.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { redactUrl } from "../../git/transport/remote.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { directoryId, mountView } from "../../platform/fs/mount.ts";
-import { hash } from "../../platform/hash.ts";
-import { openEntryCache } from "../chain/entry-cache.ts";
-import { openQueue, type Queue, type Snapshot } from "../chain/snapshot.ts";
-import type { SubmitPlace } from "../outbox/matching.ts";
-import { type Caller, isPathError, openOutbox, type Outbox } from "../outbox/submissions.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { GitConfig } from "../../../git/config/config.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { redactUrl } from "../../../git/transport/remote.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { directoryId, mountView } from "../../../platform/fs/mount.ts";
+import { hash } from "../../../platform/hash.ts";
+import { openEntryCache } from "../../queue/chain/entry-cache.ts";
+import { openQueue, type Queue, type Snapshot } from "../../queue/chain/snapshot.ts";
+import type { SubmitPlace } from "../../clone/outbox/matching.ts";
+import {
+  type Caller,
+  isPathError,
+  openOutbox,
+  type Outbox,
+} from "../../clone/outbox/submissions.ts";
 import type { Context } from "./context.ts";
 
 export interface LandingSession {
@@ -71,7 +76,10 @@ export async function openSession(
   if (cache) context.defer(cache.save);
   const clone = context.repositoryOrNull();
   if (clone?.workTree && isSameDirectory(origin.directory, clone.commonDir)) {
-    (await import("../setup/local-origin.ts")).assertNotCheckedOut(clone, queue.names.branch);
+    (await import("../../setup/init/local-origin.ts")).assertNotCheckedOut(
+      clone,
+      queue.names.branch,
+    );
   }
   return { origin, queue, snapshot, lastTip: () => tipOf(queue.names.branch) };
 }
@@ -101,7 +109,7 @@ export async function afterInterruptedRun(
 ): Promise<{ deferRuns?: boolean }> {
   const state = stateOrNull(context);
   if (snapshot.unacked === 0 || state === null || !existsSync(join(state, "runs"))) return {};
-  const { openRunStore, queueKey } = await import("../runs/run-store.ts");
+  const { openRunStore, queueKey } = await import("../../checks/runs/run-store.ts");
   const killed = openRunStore(state, queueKey(origin.url, queue.names.lock))?.list()
     .find(({ subject, outcome }) =>
       outcome?.kind === "interrupted" && subject.last >= snapshot.next
@@ -131,7 +139,7 @@ export async function warnOfWeave(
   { progress, signal }: Context,
   { queue, snapshot }: LandingSession,
 ): Promise<string[]> {
-  const { RECENT_ENTRIES, weaveWarning } = await import("../lease/weave.ts");
+  const { RECENT_ENTRIES, weaveWarning } = await import("../../queue/lease/weave.ts");
   const warning = await weaveWarning(queue, snapshot, signal, RECENT_ENTRIES);
   if (warning === null) return [];
   progress.warn(warning);
@@ -233,8 +241,8 @@ export async function workingRepository(
   clone = context.repositoryOrNull(),
   mayLackHistory = false,
 ): Promise<Repository> {
-  const { landingRepository } = await import("../storage/landing-repository.ts");
-  const { remoteName } = await import("../workspace/clone-emulation.ts");
+  const { landingRepository } = await import("../../queue/objects/landing-repository.ts");
+  const { remoteName } = await import("../../lander/workspace/clone-emulation.ts");
   const filters = await origin.offersFilters?.(context.signal);
   const repository = await landingRepository(
     clone,
@@ -265,7 +273,7 @@ export async function reaches(
   clone?: Repository | null,
 ): Promise<boolean> {
   const { originReaches, reachesNearby } = await import(
-    "../workspace/origin-reaches.ts"
+    "../../lander/workspace/origin-reaches.ts"
   );
   const here = clone === undefined ? context.repositoryOrNull() : clone;
   // Without a full clone, fetching would bring the whole history.
@@ -316,8 +324,8 @@ export async function repositoryWith(
       if (missing.length > 0) await origin.fetch(missing, store, { signal });
       return repository;
     }
-    const { createWorkingObjects } = await import("../storage/working-objects.ts");
-    const { mergeBases } = await import("../../git/history/history.ts");
+    const { createWorkingObjects } = await import("../../queue/objects/working-objects.ts");
+    const { mergeBases } = await import("../../../git/history/history.ts");
     const objects = createWorkingObjects(origin, store);
     await objects.ensure([...commits, tip ?? []].flat(), signal);
     if (tip === null) return repository;

@@ -4,8 +4,8 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import { makeBelow } from "../../platform/fs/make-below.ts";
-import { hash } from "../../platform/hash.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
+import { hash } from "../../../platform/hash.ts";
 
 /** A longer pause is noted as this long, so that a wrong clock or an old credential has no lasting effect. */
 const MAX_PAUSE_MS = 60_000;

@@ -1,5 +1,5 @@
 /** Reports slow requests to the origin, so that they do not look like a hang. */
-import type { Origin } from "../../git/types.ts";
+import type { Origin } from "../../../git/types.ts";
 
 /** The delay before the first notice and between later ones, in milliseconds. */
 const FIRST_MS = 10_000;

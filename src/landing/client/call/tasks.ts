@@ -1,5 +1,5 @@
 /** The tasks of a call's clone. */
-import { openTasks, type TaskStore } from "../tasks/store.ts";
+import { openTasks, type TaskStore } from "../../clone/tasks/store.ts";
 import type { Context } from "./context.ts";
 import { stateOrNull } from "./session.ts";
 

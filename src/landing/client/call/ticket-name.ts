@@ -1,9 +1,9 @@
 /** What text calls a ticket of this clone. It reads the clone's records, so it needs no request. */
-import type { Queue } from "../chain/snapshot.ts";
-import { taskOrTicketName } from "../chain/task-names.ts";
-import { taskQueueOf } from "../tasks/events.ts";
-import { shownNumber } from "../tasks/naming.ts";
-import { findTasks, isInQueue } from "../tasks/task.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
+import { taskOrTicketName } from "../../queue/chain/task-names.ts";
+import { taskQueueOf } from "../../clone/tasks/events.ts";
+import { shownNumber } from "../../clone/tasks/naming.ts";
+import { findTasks, isInQueue } from "../../clone/tasks/task.ts";
 import type { Context } from "./context.ts";
 import { tasksOf } from "./tasks.ts";
 

@@ -1,18 +1,18 @@
 /** `cancel`: ends a task. A waiting ticket is marked, so that it is refused when it reaches the front of the queue. */
 import * as z from "zod/mini";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
 import { openSessionOfTicket, whichBranch } from "../call/branch.ts";
 import { type Call, text } from "../call/options.ts";
 import { type LandingSession, warnOfWeave } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
-import { numberOf } from "../chain/chain.ts";
-import { assertValidReason } from "../chain/decisions.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { openQueue } from "../chain/snapshot.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { documentOfResult, withWarnings } from "../documents.ts";
-import type { CancelDocument, ResultDocument } from "../schemas.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { assertValidReason } from "../../queue/chain/decisions.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { openQueue } from "../../queue/chain/snapshot.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { documentOfResult, withWarnings } from "../../reports/documents/documents.ts";
+import type { CancelDocument, ResultDocument } from "../../reports/documents/schemas.ts";
 import { requirementOf } from "../submission/admit/requirement.ts";
 import { isOwnTicket } from "../submission/conclude/standing.ts";
 import { cancelIn, closeTask } from "../submission/deliver/cancel.ts";
@@ -23,13 +23,13 @@ import {
   taskOfTicket,
   withNewSnapshot,
 } from "../submission/sharing/lookup.ts";
-import { union } from "../tasks/inherit.ts";
-import type { SharedTask } from "../tasks/ledger/derive.ts";
-import { isAboveCancelled, offerWithoutParent } from "../tasks/ledger/open.ts";
-import { stopRedelivery } from "../tasks/faults.ts";
-import { describeTask } from "../tasks/naming.ts";
-import { findTasks, isOpen, lastTicket } from "../tasks/task.ts";
-import { currentLine } from "../working-copy/switch/lines.ts";
+import { union } from "../../clone/tasks/inherit.ts";
+import type { SharedTask } from "../../clone/tasks/ledger/derive.ts";
+import { isAboveCancelled, offerWithoutParent } from "../../clone/tasks/ledger/open.ts";
+import { stopRedelivery } from "../../clone/tasks/faults.ts";
+import { describeTask } from "../../clone/tasks/naming.ts";
+import { findTasks, isOpen, lastTicket } from "../../clone/tasks/task.ts";
+import { currentLine } from "../../clone/working-copy/switch/lines.ts";
 import { ANY_BRANCH, findTask } from "./tasks/find.ts";
 import { closeRefused } from "./review/decline.ts";
 import { cancelWithAlternatives } from "../submission/resolution/cancel.ts";

@@ -1,14 +1,14 @@
 /** `doctor`: checks this machine, the clone and the origin, and says how to fix each problem. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import type { Origin } from "../../git/types.ts";
-import type { Check } from "../doctor/check.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Origin } from "../../../git/types.ts";
+import type { Check } from "../../setup/doctor/check.ts";
 import { cloneChecks } from "./doctor/clone.ts";
-import { privateDiskChecks, spaceCheck } from "../doctor/disk.ts";
-import { examineOrigin, unexamined } from "../doctor/doctor.ts";
-import { setupChecks } from "../doctor/setup.ts";
+import { privateDiskChecks, spaceCheck } from "../../setup/doctor/disk.ts";
+import { examineOrigin, unexamined } from "../../setup/doctor/doctor.ts";
+import { setupChecks } from "../../setup/doctor/setup.ts";
 import { machineAndState } from "./doctor/machine.ts";
-import type { DoctorDocument } from "../schemas.ts";
+import type { DoctorDocument } from "../../reports/documents/schemas.ts";
 import {
   cloneOrConfig,
   type Context,
@@ -80,8 +80,8 @@ async function openWithoutClone(
 }
 
 // For callers whose `moreChecks` validate settings as `submit` would.
-export { queueNames } from "../chain/names.ts";
-export { checkRequest } from "../submit/submit-request.ts";
+export { queueNames } from "../../queue/chain/names.ts";
+export { checkRequest } from "../../clone/enqueue/submit-request.ts";
 
 export const OPTIONS = z.object({
   readOnly: flag,

@@ -1,20 +1,20 @@
 /** `flush`: delivers the submissions in the outbox, or drops one. */
 import * as z from "zod/mini";
-import { stateOf } from "../outbox/state.ts";
-import { unnotedTicket } from "../submit/find-ticket.ts";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { originUrl } from "../../git/transport/origin.ts";
-import { resolveRemote } from "../../git/transport/remote.ts";
-import { queueNames } from "../chain/names.ts";
-import { isSameOrigin, mayBeSame } from "../outbox/matching.ts";
+import { stateOf } from "../../clone/outbox/state.ts";
+import { unnotedTicket } from "../../clone/enqueue/find-ticket.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { originUrl } from "../../../git/transport/origin.ts";
+import { resolveRemote } from "../../../git/transport/remote.ts";
+import { queueNames } from "../../queue/chain/names.ts";
+import { isSameOrigin, mayBeSame } from "../../clone/outbox/matching.ts";
 import {
   openOutbox,
   type Outbox,
   type SubmissionRecord,
   submissionsDirectory,
-} from "../outbox/submissions.ts";
-import type { FlushDocument } from "../schemas.ts";
+} from "../../clone/outbox/submissions.ts";
+import type { FlushDocument } from "../../reports/documents/schemas.ts";
 import { type Context, type Settings, toAgentqError } from "../call/context.ts";
 import { type Call, flag, text } from "../call/options.ts";
 import { orderOf } from "../submission/deliver/saved.ts";
@@ -23,7 +23,7 @@ import { dropCommand } from "../submission/deliver/record-clone.ts";
 import { withRecordOrigin, withRecordUrl } from "../submission/deliver/record-origin.ts";
 import { callerOf, printableRemote, warnInto, warnOfDamaged } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
-import { stopRedelivery } from "../tasks/faults.ts";
+import { stopRedelivery } from "../../clone/tasks/faults.ts";
 import { noteDropped } from "../submission/deliver/task.ts";
 import { deliverOne } from "../submission/deliver/saved-record.ts";
 

@@ -2,49 +2,49 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { command, commandLine } from "../../advice/command.ts";
-import { readSparseIndex } from "../../git/index/index-file.ts";
-import type { Repository } from "../../git/repository/repository.ts";
+import { command, commandLine } from "../../../advice/command.ts";
+import { readSparseIndex } from "../../../git/index/index-file.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 import { queueFlagsOf } from "../call/caller.ts";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { NAMESPACE } from "../chain/snapshot.ts";
-import { CONFIG_FILE } from "../checks/branch-config.ts";
-import { ignoredPaths } from "../checks/ignored-paths.ts";
-import { connectHost } from "../hosts/connect.ts";
-import type { HostKind } from "../hosts/host.ts";
-import { type HostedSettings, hostedSettings } from "../hosts/suggest.ts";
-import { initialSettings } from "../setup/initial-settings.ts";
-import { readCi } from "../setup/ci/steps.ts";
-import { DETACHED_COPY_ADVICE, isDetachedCopy } from "../setup/detached-copy.ts";
-import { layoutOf } from "../setup/layout.ts";
-import { inFolder } from "../setup/ecosystems/ecosystem.ts";
-import { planChecks } from "../setup/plan.ts";
-import { inWholeRun } from "../setup/probes/spelling.ts";
-import type { Project } from "../setup/project.ts";
-import { projectIn, readText } from "../setup/work-tree-project.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { NAMESPACE } from "../../queue/chain/snapshot.ts";
+import { CONFIG_FILE } from "../../settings/branch-config.ts";
+import { ignoredPaths } from "../../checks/checkouts/ignored-paths.ts";
+import { connectHost } from "../../lander/hosts/connect.ts";
+import type { HostKind } from "../../lander/hosts/host.ts";
+import { type HostedSettings, hostedSettings } from "../../lander/hosts/suggest.ts";
+import { initialSettings } from "../../setup/init/initial-settings.ts";
+import { readCi } from "../../setup/init/ci/steps.ts";
+import { DETACHED_COPY_ADVICE, isDetachedCopy } from "../../setup/init/detached-copy.ts";
+import { layoutOf } from "../../setup/init/layout.ts";
+import { inFolder } from "../../setup/init/ecosystems/ecosystem.ts";
+import { planChecks } from "../../setup/init/plan.ts";
+import { inWholeRun } from "../../setup/init/probes/spelling.ts";
+import type { Project } from "../../setup/init/project.ts";
+import { projectIn, readText } from "../../setup/init/work-tree-project.ts";
 import {
   AGENTS_SECTION,
   approvalInstructions,
   SETUP_HEADING,
   SKILL,
   SKILL_FILE,
-} from "../setup/instructions.ts";
-import { createLocalOrigin, type LocalOrigin } from "../setup/local-origin.ts";
-import { installPushHook } from "../setup/hook/install.ts";
-import { addToFile, fillChecks } from "../setup/saved-file.ts";
-import type { InitDocument } from "../setup/schemas.ts";
-import { hiddenInstructions, instructionFiles } from "../setup/instruction-files.ts";
-import { isUnwritableSkill, threatsToInstructions } from "../setup/instruction-delivery.ts";
-import { weakChecksIn } from "../setup/weak-checks.ts";
-import { settingsText } from "../setup/settings-text.ts";
+} from "../../setup/init/instructions.ts";
+import { createLocalOrigin, type LocalOrigin } from "../../setup/init/local-origin.ts";
+import { installPushHook } from "../../setup/init/hook/install.ts";
+import { addToFile, fillChecks } from "../../setup/init/saved-file.ts";
+import type { InitDocument } from "../../setup/init/schemas.ts";
+import { hiddenInstructions, instructionFiles } from "../../setup/init/instruction-files.ts";
+import { isUnwritableSkill, threatsToInstructions } from "../../setup/init/instruction-delivery.ts";
+import { weakChecksIn } from "../../setup/init/weak-checks.ts";
+import { settingsText } from "../../setup/init/settings-text.ts";
 import {
   LABEL_INSTRUCTIONS,
   landerWorkflow,
   LOCAL_CHECKS_ADVICE,
   settingsForWorkflow,
   type Workflow,
-} from "../setup/workflow.ts";
+} from "../../setup/init/workflow.ts";
 import { type Context, createContext, repositoryOpener } from "../call/context.ts";
 import { openSession, printableRemote, stateOrNull } from "../call/session.ts";
 import { type Call, text } from "../call/options.ts";

@@ -1,12 +1,12 @@
 /** `land`: lands the queued tickets, then stops, or keeps going with `watch`. */
 import * as z from "zod/mini";
-import type { Snapshot } from "../chain/snapshot.ts";
-import { stateOf } from "../outbox/state.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { documentOfResult } from "../documents.ts";
-import { type LandEnd, landQueue } from "../lander/land-queue.ts";
-import { openOutbox } from "../outbox/submissions.ts";
-import type { FlushDocument, ResultDocument } from "../schemas.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import { stateOf } from "../../clone/outbox/state.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { documentOfResult } from "../../reports/documents/documents.ts";
+import { type LandEnd, landQueue } from "../../lander/loop/land-queue.ts";
+import { openOutbox } from "../../clone/outbox/submissions.ts";
+import type { FlushDocument, ResultDocument } from "../../reports/documents/schemas.ts";
 import { type Context, toAgentqError } from "../call/context.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { type Call, callback, flag, integer, landerOptions, text } from "../call/options.ts";

@@ -1,20 +1,20 @@
 /** `log`: results, newest first. They are reported as they arrive. */
 import * as z from "zod/mini";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { documentOfResult } from "../documents.ts";
-import { endedSince, finished, finishedTickets, resultPages } from "../reports/history.ts";
-import { resultsOfOpen } from "../reports/open-tasks.ts";
-import { startOfPeriod } from "../reports/period.ts";
-import { mayBeWithdrawn, type Withdrawal, withdrawalFinder } from "../reports/withdrawals.ts";
-import type { ResultDocument } from "../schemas.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { documentOfResult } from "../../reports/documents/documents.ts";
+import { endedSince, finished, finishedTickets, resultPages } from "../../reports/history.ts";
+import { resultsOfOpen } from "../../reports/open-tasks.ts";
+import { startOfPeriod } from "../../reports/period.ts";
+import { mayBeWithdrawn, type Withdrawal, withdrawalFinder } from "../../reports/withdrawals.ts";
+import type { ResultDocument } from "../../reports/documents/schemas.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, flag, integer, seconds, text } from "../call/options.ts";
 import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
-import { openTasksIn } from "../tasks/ledger/document.ts";
+import { openTasksIn } from "../../clone/tasks/ledger/document.ts";
 import { stepFinder, withStep, withStepOfNew } from "../submission/conclude/step.ts";
 import { ledgerFrom, readerOf, withNewSnapshot } from "../submission/sharing/lookup.ts";
-import type { ResultEntry } from "../chain/chain.ts";
-import { isEnabled } from "../checks/requires.ts";
+import type { ResultEntry } from "../../queue/chain/chain.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { requirementOf } from "../submission/admit/requirement.ts";
 
 export const OPTIONS = z.object({
@@ -141,7 +141,7 @@ async function select(
 
 /** Reports new results until the call is aborted, or until the caller fails to receive one. */
 async function follow(context: Call<ResultDocument>, { long, poll }: Options): Promise<[]> {
-  const { followResults } = await import("../reports/follow.ts");
+  const { followResults } = await import("../../reports/follow.ts");
   const { signal, progress } = context;
   context.rateLimitWaitMs = Infinity;
   const session = await openSession(context);

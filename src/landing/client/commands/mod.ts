@@ -8,9 +8,9 @@
 import * as z from "zod/mini";
 import { finishBackgroundWork } from "../call/background-work.ts";
 import { flagsOfCall } from "../call/caller.ts";
-import { withCallerFlags } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { absolutePath } from "../../platform/fs/directory.ts";
+import { withCallerFlags } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { absolutePath } from "../../../platform/fs/directory.ts";
 import {
   createContext,
   type Progress,
@@ -29,8 +29,12 @@ import {
   type ProgressEvent,
   validate,
 } from "../call/options.ts";
-import type { ResultDocument, ShowCommitDocument, ShowDocument } from "../schemas.ts";
-import type { TaskStatusDocument } from "../tasks/ledger/schema.ts";
+import type {
+  ResultDocument,
+  ShowCommitDocument,
+  ShowDocument,
+} from "../../reports/documents/schemas.ts";
+import type { TaskStatusDocument } from "../../clone/tasks/ledger/schema.ts";
 
 export type { CallOptions, ClientOptions, ProgressEvent, ResultDetails } from "../call/options.ts";
 export type { Review } from "./review/approve.ts";

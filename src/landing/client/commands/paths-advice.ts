@@ -1,12 +1,12 @@
 /** Counts the tasks that `paths` might have let land at once. It goes by the names of files, so it is only advice. */
-import { isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../call/context.ts";
 import type { LandingSession } from "../call/session.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import { hasSlowLocalChecks } from "../reports/costs/summary.ts";
-import { finishedTickets } from "../reports/history.ts";
-import type { StatsDocument } from "../schemas.ts";
+import { NO_TIP } from "../../queue/chain/messages.ts";
+import { hasSlowLocalChecks } from "../../reports/costs/summary.ts";
+import { finishedTickets } from "../../reports/history.ts";
+import type { StatsDocument } from "../../reports/documents/schemas.ts";
 
 /** Each landing costs a comparison of two trees, which a shallow clone has to fetch. */
 const MAX_RESULTS = 30;
@@ -19,9 +19,9 @@ export async function docsOnlyTasks(
   stats: StatsDocument,
 ): Promise<StatsDocument["docsOnly"]> {
   if (snapshot.tip === null || !hasSlowLocalChecks(stats)) return undefined;
-  const { treePaths } = await import("../../merge/tree-paths.ts");
+  const { treePaths } = await import("../../../merge/tree-paths.ts");
   const { readingTrees } = await import("../call/read-trees.ts");
-  const { readBranchConfig } = await import("../checks/branch-config.ts");
+  const { readBranchConfig } = await import("../../settings/branch-config.ts");
   try {
     const steps: [Oid, Oid][] = [];
     const last = Math.min(MAX_RESULTS, stats.tickets);

@@ -1,9 +1,9 @@
 /** `pause`: stops landing. Submissions are still accepted and wait. */
 import * as z from "zod/mini";
-import { systemClock } from "../../platform/clock.ts";
-import { pauseQueue } from "../lease/operator.ts";
-import type { ControlDocument } from "../schemas.ts";
-import { participantId } from "../submit/participant.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { pauseQueue } from "../../queue/lease/operator.ts";
+import type { ControlDocument } from "../../reports/documents/schemas.ts";
+import { participantId } from "../../clone/enqueue/participant.ts";
 import { toAgentqError } from "../call/context.ts";
 import { type Call, flag, text } from "../call/options.ts";
 import { openSession, warnInto, warnOfWeave } from "../call/session.ts";

@@ -1,10 +1,10 @@
 /** Decides whether `stats` and `report` advise `$AGENTQ_FAILED`. */
-import { isAgentqError } from "../../errors.ts";
+import { isAgentqError } from "../../../errors.ts";
 import type { Context } from "../call/context.ts";
 import type { LandingSession } from "../call/session.ts";
-import { isSlowedByBisection } from "../reports/costs/summary.ts";
-import { takesFailedFiles } from "../runs/failed-files.ts";
-import type { StatsDocument } from "../schemas.ts";
+import { isSlowedByBisection } from "../../reports/costs/summary.ts";
+import { takesFailedFiles } from "../../checks/runs/failed-files.ts";
+import type { StatsDocument } from "../../reports/documents/schemas.ts";
 
 /** Reads the branch's settings only if the figures call for the advice. */
 export async function wouldProbesHelp(
@@ -14,7 +14,7 @@ export async function wouldProbesHelp(
 ): Promise<boolean> {
   if (tip === null || !isSlowedByBisection(stats)) return false;
   const { readingTrees } = await import("../call/read-trees.ts");
-  const { readBranchConfig } = await import("../checks/branch-config.ts");
+  const { readBranchConfig } = await import("../../settings/branch-config.ts");
   try {
     return await readingTrees(context, origin, [tip], (objects, [tree]) => {
       const { verify, parallel, batch } = readBranchConfig(objects, tree!);

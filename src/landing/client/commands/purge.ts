@@ -1,34 +1,39 @@
 /** `purge`: makes the queue's refs stop reaching old candidates and reports. */
 import * as z from "zod/mini";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { commitInfo, type CommitReader } from "../../git/history/history.ts";
-import type { Oid } from "../../git/types.ts";
-import { systemClock } from "../../platform/clock.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { commitInfo, type CommitReader } from "../../../git/history/history.ts";
+import type { Oid } from "../../../git/types.ts";
+import { systemClock } from "../../../platform/clock.ts";
 import { startCheckpoint } from "../call/checkpoint.ts";
-import { hasResult, newestResult } from "../chain/early.ts";
-import { afterPush, pushOnce } from "../chain/push.ts";
-import { createRetry, PATIENCE_MS } from "../chain/push-retry.ts";
-import { NOTHING_REMOVED, readRemoved, type Removed, removedEntries } from "../chain/removed.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { branchConfigAt } from "../checks/branch-config.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
-import { readStageRefs } from "../hosts/stage-refs.ts";
-import { recordsOf } from "../integrate/provenance/queue.ts";
-import { removedCommits } from "../integrate/provenance/removed.ts";
-import { branchRewound } from "../lander/rewound.ts";
-import { anchorOf, lastLanded, unfinishedPublication } from "../lease/branch-state.ts";
-import { type Control, readControl } from "../lease/control.ts";
-import { planPurge, type PurgePlan } from "../lease/purge.ts";
-import type { PurgeDocument } from "../secrets/schemas.ts";
-import { createWorkingObjects, type WorkingObjects } from "../storage/working-objects.ts";
-import { participantId } from "../submit/participant.ts";
+import { hasResult, newestResult } from "../../queue/chain/early.ts";
+import { afterPush, pushOnce } from "../../queue/chain/push.ts";
+import { createRetry, PATIENCE_MS } from "../../queue/chain/push-retry.ts";
+import {
+  NOTHING_REMOVED,
+  readRemoved,
+  type Removed,
+  removedEntries,
+} from "../../queue/chain/removed.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { branchConfigAt } from "../../settings/branch-config.ts";
+import { requiresAtLeast } from "../../settings/requires.ts";
+import { readStageRefs } from "../../lander/hosts/stage-refs.ts";
+import { recordsOf } from "../../lander/integrate/provenance/queue.ts";
+import { removedCommits } from "../../lander/integrate/provenance/removed.ts";
+import { branchRewound } from "../../lander/loop/rewound.ts";
+import { anchorOf, lastLanded, unfinishedPublication } from "../../queue/lease/branch-state.ts";
+import { type Control, readControl } from "../../queue/lease/control.ts";
+import { planPurge, type PurgePlan } from "../../queue/lease/purge.ts";
+import type { PurgeDocument } from "../../clone/guard/schemas.ts";
+import { createWorkingObjects, type WorkingObjects } from "../../queue/objects/working-objects.ts";
+import { participantId } from "../../clone/enqueue/participant.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, flag } from "../call/options.ts";
 import { type LandingSession, openSession, workingRepository } from "../call/session.ts";
-import { UPGRADE_COMMAND } from "../checks/rules-advice.ts";
-import { readPastStaleTip } from "../lease/stale-tip.ts";
-import { breaksHostRule } from "../chain/host-rules.ts";
+import { UPGRADE_COMMAND } from "../../settings/rules-advice.ts";
+import { readPastStaleTip } from "../../queue/lease/stale-tip.ts";
+import { breaksHostRule } from "../../queue/chain/host-rules.ts";
 
 export const OPTIONS = z.object({ apply: flag });
 

@@ -1,20 +1,20 @@
 /** `resume`: lifts a pause, or accepts a branch that was rewound. */
 import * as z from "zod/mini";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { isOid } from "../../git/objects/oid.ts";
-import { resolveCommit } from "../../git/refs/revision.ts";
-import type { Oid } from "../../git/types.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import { readControl } from "../lease/control.ts";
-import { resumeQueue } from "../lease/operator.ts";
-import type { ControlDocument } from "../schemas.ts";
-import { participantId } from "../submit/participant.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { isOid } from "../../../git/objects/oid.ts";
+import { resolveCommit } from "../../../git/refs/revision.ts";
+import type { Oid } from "../../../git/types.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { NO_TIP } from "../../queue/chain/messages.ts";
+import { readControl } from "../../queue/lease/control.ts";
+import { resumeQueue } from "../../queue/lease/operator.ts";
+import type { ControlDocument } from "../../reports/documents/schemas.ts";
+import { participantId } from "../../clone/enqueue/participant.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, text } from "../call/options.ts";
 import { type LandingSession, openSession, warnInto, workingRepository } from "../call/session.ts";
-import { readPastStaleTip } from "../lease/stale-tip.ts";
+import { readPastStaleTip } from "../../queue/lease/stale-tip.ts";
 
 export const OPTIONS = z.object({ acceptTip: z.optional(text) });
 
@@ -61,12 +61,12 @@ async function barRemovedCommits(
   { origin, queue, snapshot }: LandingSession,
   tip: Oid,
 ): Promise<void> {
-  const { recordRemoved } = await import("../chain/removed.ts");
-  const { recordsOf } = await import("../integrate/provenance/queue.ts");
-  const { cloneHistory } = await import("../integrate/provenance/reflog.ts");
-  const { removedCommits } = await import("../integrate/provenance/removed.ts");
-  const { createWorkingObjects } = await import("../storage/working-objects.ts");
-  const { trackingRefOf } = await import("../working-copy/tracking.ts");
+  const { recordRemoved } = await import("../../queue/chain/removed.ts");
+  const { recordsOf } = await import("../../lander/integrate/provenance/queue.ts");
+  const { cloneHistory } = await import("../../lander/integrate/provenance/reflog.ts");
+  const { removedCommits } = await import("../../lander/integrate/provenance/removed.ts");
+  const { createWorkingObjects } = await import("../../queue/objects/working-objects.ts");
+  const { trackingRefOf } = await import("../../clone/working-copy/tracking.ts");
   const { signal, remote } = context;
   const clone = context.repositoryOrNull();
   const control = await readControl(queue, snapshot.lock, signal);

@@ -1,10 +1,10 @@
 /** `scrub`: takes credentials and dependency folders out of the unlanded commits. */
 import * as z from "zod/mini";
-import { spell } from "../../advice/spell.ts";
-import { resolveCommit } from "../../git/refs/revision.ts";
+import { spell } from "../../../advice/spell.ts";
+import { resolveCommit } from "../../../git/refs/revision.ts";
 import { followLine } from "../call/line.ts";
-import type { ScrubDocument } from "../secrets/schemas.ts";
-import { scrub } from "../working-copy/scrub.ts";
+import type { ScrubDocument } from "../../clone/guard/schemas.ts";
+import { scrub } from "../../clone/working-copy/scrub.ts";
 import { type Call, text } from "../call/options.ts";
 import { isUnreachable } from "../submission/deliver/offline.ts";
 import { openSession } from "../call/session.ts";

@@ -1,24 +1,24 @@
 /** `show`: one ticket with its result, or one commit. On request, also the change and the log of the checks. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import { tasksOf } from "../call/tasks.ts";
-import { numberOf } from "../chain/chain.ts";
-import { decisionOn } from "../chain/decisions.ts";
-import { findResult } from "../chain/early.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import { unknownTicket } from "../chain/snapshot.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { documentOfTicket } from "../documents.ts";
-import { readControl } from "../lease/control.ts";
-import { sourceOf } from "../reports/history.ts";
-import type { ResultDocument } from "../result-schema.ts";
-import type { ShowCommitDocument, ShowDocument } from "../schemas.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { decisionOn } from "../../queue/chain/decisions.ts";
+import { findResult } from "../../queue/chain/early.ts";
+import { NO_TIP } from "../../queue/chain/messages.ts";
+import { unknownTicket } from "../../queue/chain/snapshot.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { documentOfTicket } from "../../reports/documents/documents.ts";
+import { readControl } from "../../queue/lease/control.ts";
+import { sourceOf } from "../../reports/history.ts";
+import type { ResultDocument } from "../../reports/documents/result-schema.ts";
+import type { ShowCommitDocument, ShowDocument } from "../../reports/documents/schemas.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, callback, flag } from "../call/options.ts";
 import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
 import { openSessionOfTicket } from "../call/branch.ts";
-import { findTasks } from "../tasks/task.ts";
+import { findTasks } from "../../clone/tasks/task.ts";
 import { taskFactsOf } from "./overview/task-facts.ts";
 
 export const OPTIONS = z.object({
@@ -159,8 +159,8 @@ async function showTicket(
     );
   }
   if (options.log) {
-    const { readRunLog } = await import("../runs/logs.ts");
-    const { HOST } = await import("../train/facts.ts");
+    const { readRunLog } = await import("../../checks/runs/logs.ts");
+    const { HOST } = await import("../../lander/train/facts.ts");
     const run = result?.message.agentq?.run;
     const state = stateOrNull(context);
     const bytes = run?.id && state ? readRunLog(state, run.id) : null;
@@ -171,7 +171,7 @@ async function showTicket(
       ? null
       : number;
     if (state && !bytes && waiting !== null) {
-      const { logSoFar } = await import("../reports/surroundings.ts");
+      const { logSoFar } = await import("../../reports/surroundings.ts");
       document.logSoFar = await logSoFar(state, queue, waiting);
     }
     if (run?.machine === HOST) {

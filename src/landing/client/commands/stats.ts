@@ -1,11 +1,11 @@
 /** `stats`: figures about the newest finished tickets. */
 import * as z from "zod/mini";
-import { endedSince, finishedTickets } from "../reports/history.ts";
-import { startOfPeriod } from "../reports/period.ts";
-import { createTally } from "../reports/stats.ts";
-import { withdrawalFinder } from "../reports/withdrawals.ts";
-import type { StatsDocument } from "../schemas.ts";
-import { STAGES } from "../train/states.ts";
+import { endedSince, finishedTickets } from "../../reports/history.ts";
+import { startOfPeriod } from "../../reports/period.ts";
+import { createTally } from "../../reports/stats.ts";
+import { withdrawalFinder } from "../../reports/withdrawals.ts";
+import type { StatsDocument } from "../../reports/documents/schemas.ts";
+import { STAGES } from "../../lander/train/states.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, flag, integer, text } from "../call/options.ts";
 import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";

@@ -2,15 +2,15 @@
 import * as z from "zod/mini";
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { repositoryInputs } from "../../git/repository/inputs.ts";
-import type { Oid } from "../../git/types.ts";
-import { currentDirectory } from "../../platform/fs/directory.ts";
-import type { Input } from "../../platform/fs/inputs.ts";
-import { lockLost, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { isForQueue } from "../outbox/matching.ts";
-import { outboxInputs } from "../outbox/submissions.ts";
-import { ttlOfHolder } from "../reports/activity.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { repositoryInputs } from "../../../git/repository/inputs.ts";
+import type { Oid } from "../../../git/types.ts";
+import { currentDirectory } from "../../../platform/fs/directory.ts";
+import type { Input } from "../../../platform/fs/inputs.ts";
+import { lockLost, readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { isForQueue } from "../../clone/outbox/matching.ts";
+import { outboxInputs } from "../../clone/outbox/submissions.ts";
+import { ttlOfHolder } from "../../reports/activity.ts";
 import {
   configAtTip,
   idleInput,
@@ -18,13 +18,13 @@ import {
   localRuns,
   recordedRuns,
   recordsInput,
-} from "../reports/surroundings.ts";
-import type { Bypassed, StatusDocument } from "../schemas.ts";
-import { stateWithoutTicket, statusOf, type TipConfig } from "../status.ts";
-import { taskDirectories } from "../tasks/directories.ts";
+} from "../../reports/surroundings.ts";
+import type { Bypassed, StatusDocument } from "../../reports/documents/schemas.ts";
+import { stateWithoutTicket, statusOf, type TipConfig } from "../../reports/documents/status.ts";
+import { taskDirectories } from "../../clone/tasks/directories.ts";
 import type { Context } from "../call/context.ts";
-import { openTasksIn } from "../tasks/ledger/document.ts";
-import { readUnfinished } from "../tasks/ledger/open.ts";
+import { openTasksIn } from "../../clone/tasks/ledger/document.ts";
+import { readUnfinished } from "../../clone/tasks/ledger/open.ts";
 import { lagOfWorktree } from "./overview/behind.ts";
 import type { jobsReader } from "./hosted/jobs.ts";
 import { type Call, flag, integer, seconds } from "../call/options.ts";
@@ -69,7 +69,7 @@ export async function run(
     return document;
   }
   const [{ watchStatus }, { newestResults }, { tasksOfResults }] = await Promise.all([
-    import("../reports/watch.ts"),
+    import("../../reports/watch.ts"),
     import("./log.ts"),
     import("./overview/task-documents.ts"),
   ]);

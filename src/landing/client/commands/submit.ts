@@ -1,16 +1,16 @@
 /** `submit`: enqueues a commit, then waits until it is landed or refused. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
+import { AgentqError } from "../../../errors.ts";
 import { assertValidKey } from "../call/key.ts";
-import type { TicketFlags } from "../outbox/request.ts";
-import type { ResultDocument } from "../schemas.ts";
+import type { TicketFlags } from "../../clone/outbox/request.ts";
+import type { ResultDocument } from "../../reports/documents/schemas.ts";
 import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
 import { type Call, flag, integer, waitOptions } from "../call/options.ts";
 import { openSession } from "../call/session.ts";
 import { reportingWarnings } from "../call/warnings.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
 import type { Pipeline, Prepared } from "../submission/types.ts";
-import { TASK_NAME } from "../tasks/task.ts";
+import { TASK_NAME } from "../../clone/tasks/task.ts";
 import { aroundSubmit } from "./tasks/around.ts";
 
 const taskOrTicket = z.optional(
@@ -80,7 +80,7 @@ async function preparePullRequest(
       hint: "--pr asks the host for the pull request's head, and submits that commit.",
     });
   }
-  const { pullRequestHead } = await import("../hosts/pull-head.ts");
+  const { pullRequestHead } = await import("../../lander/hosts/pull-head.ts");
   const session = await openSession(context);
   const { candidate, title } = await pullRequestHead(context, session.queue, pr);
   const asked = { ...options, candidate, title: options.title ?? title };

@@ -1,16 +1,16 @@
 /** `try`: merges, gates and checks a commit as a lander would, without writing to the origin. */
 import * as z from "zod/mini";
-import { spell, spellReport } from "../../advice/spell.ts";
-import { OFFER_INSTALL } from "../checks/rules-advice.ts";
+import { spell, spellReport } from "../../../advice/spell.ts";
+import { OFFER_INSTALL } from "../../settings/rules-advice.ts";
 import { followLine } from "../call/line.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import { recordsOf } from "../integrate/provenance/queue.ts";
-import type { TryDocument } from "../setup/schemas.ts";
-import { copyUnpushed } from "../setup/unpushed.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { NO_TIP } from "../../queue/chain/messages.ts";
+import { recordsOf } from "../../lander/integrate/provenance/queue.ts";
+import type { TryDocument } from "../../setup/init/schemas.ts";
+import { copyUnpushed } from "../../setup/init/unpushed.ts";
 import { requirementOf } from "../submission/admit/requirement.ts";
-import { type SubmitRequest, termsOf } from "../submit/submit-request.ts";
-import type { Left, Refusal, Verified } from "../workspace/workspace.ts";
+import { type SubmitRequest, termsOf } from "../../clone/enqueue/submit-request.ts";
+import type { Left, Refusal, Verified } from "../../lander/workspace/workspace.ts";
 import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { type Call, flag, landerOptions } from "../call/options.ts";

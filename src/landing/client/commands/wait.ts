@@ -1,18 +1,18 @@
 /** `wait`: waits for one ticket, landing meanwhile. */
 import type * as z from "zod/mini";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { numberOf } from "../chain/chain.ts";
-import { hasResult } from "../chain/early.ts";
-import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { anothersTicket } from "../lander/wait-for-ticket.ts";
-import { isForQueue } from "../outbox/matching.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { hasResult } from "../../queue/chain/early.ts";
+import { readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { anothersTicket } from "../../lander/loop/wait-for-ticket.ts";
+import { isForQueue } from "../../clone/outbox/matching.ts";
 import { recoverUpdate } from "../submission/conclude/update-clone.ts";
 import { currentTicket } from "../submission/sharing/lookup.ts";
-import { ticketOf } from "../submit/find-ticket.ts";
-import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
-import type { ResultDocument } from "../schemas.ts";
+import { ticketOf } from "../../clone/enqueue/find-ticket.ts";
+import type { Outbox, SubmissionRecord } from "../../clone/outbox/submissions.ts";
+import type { ResultDocument } from "../../reports/documents/schemas.ts";
 import type { Context } from "../call/context.ts";
 import { createDeliveryLimit } from "../call/delivery-limit.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
@@ -23,8 +23,8 @@ import { openSessionOfTicket } from "../call/branch.ts";
 import { createPipeline, followTicket } from "../submission/run.ts";
 import type { PipelineOptions } from "../submission/types.ts";
 import { tasksOf } from "../call/tasks.ts";
-import { hasLostBranch, lostBranchError } from "../tasks/renamed.ts";
-import { isOpen } from "../tasks/task.ts";
+import { hasLostBranch, lostBranchError } from "../../clone/tasks/renamed.ts";
+import { isOpen } from "../../clone/tasks/task.ts";
 
 export const OPTIONS = waitOptions;
 

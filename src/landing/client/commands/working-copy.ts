@@ -1,11 +1,11 @@
 /** `clone`, `diff`, `commit` and `sync`: the client's methods for the files of a clone. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import { resolveCommit } from "../../git/refs/revision.ts";
+import { AgentqError } from "../../../errors.ts";
+import { resolveCommit } from "../../../git/refs/revision.ts";
 import { followLine } from "../call/line.ts";
-import * as workingCopy from "../working-copy/mod.ts";
-import type { OutgoingOptions } from "../working-copy/outgoing.ts";
-import type { UpstreamOptions } from "../working-copy/upstream.ts";
+import * as workingCopy from "../../clone/working-copy/mod.ts";
+import type { OutgoingOptions } from "../../clone/working-copy/outgoing.ts";
+import type { UpstreamOptions } from "../../clone/working-copy/upstream.ts";
 import { commitInClone } from "../submission/prepare/commit.ts";
 import { type Call, callback, flag, integer, text } from "../call/options.ts";
 
@@ -27,7 +27,7 @@ function method<Schema extends z.ZodMiniObject, Document extends { warnings: str
 function upstreamOptions(context: Call<unknown>): UpstreamOptions {
   const { remote, branch, namespace, signal, progress } = context;
   async function checkBranch(chosen: string): Promise<void> {
-    const { queueNames } = await import("../chain/names.ts");
+    const { queueNames } = await import("../../queue/chain/names.ts");
     const { assertBranchIsClear } = await import("../call/branch.ts");
     await assertBranchIsClear(context, {
       origin: await context.origin(),
@@ -65,7 +65,7 @@ export const diff = method(
     const { repository, origin, signal } = context;
     if (outgoing) await followLine(context);
     if (!outgoing) return await workingCopy.diff(repository(), { signal, onPatch });
-    const { diffOutgoing } = await import("../working-copy/outgoing.ts");
+    const { diffOutgoing } = await import("../../clone/working-copy/outgoing.ts");
     const options = { ...upstreamOptions(context), onProgress: undefined, onPatch, onCommits };
     return await diffOutgoing(repository(), await origin(), options);
   },

@@ -1,19 +1,19 @@
 /** Waits for a ticket's result, landing meanwhile. */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError } from "../../../errors.ts";
 import { toAgentqError } from "../call/context.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { afterInterruptedRun, type LandingSession } from "../call/session.ts";
-import type { ResultEntry } from "../chain/chain.ts";
-import { findResult } from "../chain/early.ts";
-import { isEnabled } from "../checks/requires.ts";
-import type { DutyOptions } from "../lander/lander-options.ts";
-import { createLockReservation, type LockReservation } from "../lease/reservation.ts";
-import { charge } from "../outbox/wait-for-holder.ts";
+import type { ResultEntry } from "../../queue/chain/chain.ts";
+import { findResult } from "../../queue/chain/early.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import type { DutyOptions } from "../../lander/loop/lander-options.ts";
+import { createLockReservation, type LockReservation } from "../../queue/lease/reservation.ts";
+import { charge } from "../../clone/outbox/wait-for-holder.ts";
 import { requirementOf } from "./admit/requirement.ts";
 import { relayWaiterWarnings } from "./background/warnings.ts";
 import { answerPromptly } from "./feedback/prompt-answer.ts";
-import type { OtherChange, UnconfirmedFailure } from "../runs/failure-notice.ts";
-import type { TaskProgress } from "../train/progress-text.ts";
+import type { OtherChange, UnconfirmedFailure } from "../../checks/runs/failure-notice.ts";
+import type { TaskProgress } from "../../lander/train/progress-text.ts";
 import type { Pipeline, Queued } from "./types.ts";
 import { leaveResolution, resolvedBy } from "./resolution/follow.ts";
 import { rereadUnlessRenamed } from "./lost-branch.ts";
@@ -79,9 +79,9 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
     // A commit that was submitted before may have its result already.
     return { result: await findResult(queue, snapshot, ticket, context.signal), waitsFor };
   }
-  const { waitForTicket } = await import("../lander/wait-for-ticket.ts");
+  const { waitForTicket } = await import("../../lander/loop/wait-for-ticket.ts");
   const lander = { ...waiter, ...await afterInterruptedRun(context, session, warn) };
-  const { watchFailure } = await import("../train/watch-failure.ts");
+  const { watchFailure } = await import("../../lander/train/watch-failure.ts");
   const failure = watchFailure(ticket, context.signal, (text): void => {
     // A wait that is about to end shows the failure in its result.
     if (!stopsAt?.(snapshot, failure.doubt(), failure.suspects())) context.progress.line(text);

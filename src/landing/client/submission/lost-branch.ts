@@ -1,10 +1,10 @@
 /** A queue that has landed nothing yet creates its branch, so a waiter has to stop when the default branch is renamed. */
 import type { Context } from "../call/context.ts";
 import { tasksOf } from "../call/tasks.ts";
-import { openQueue, type Queue, type Snapshot } from "../chain/snapshot.ts";
-import { taskQueueOf } from "../tasks/events.ts";
-import { hasLostBranch, lostBranchError } from "../tasks/renamed.ts";
-import { findTasks, isInQueue } from "../tasks/task.ts";
+import { openQueue, type Queue, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { taskQueueOf } from "../../clone/tasks/events.ts";
+import { hasLostBranch, lostBranchError } from "../../clone/tasks/renamed.ts";
+import { findTasks, isInQueue } from "../../clone/tasks/task.ts";
 
 /**
  * Reads a queue whose branch is missing once more, together with the origin's HEAD.

@@ -1,11 +1,11 @@
 /** Moves tasks from a default branch that is gone to the new one, where they are unsent. See tasks/renamed.ts. */
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../call/context.ts";
 import { type LandingSession, outboxOrNull } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
-import { updateTicket } from "../tasks/events.ts";
-import { describeTask } from "../tasks/naming.ts";
+import { updateTicket } from "../../clone/tasks/events.ts";
+import { describeTask } from "../../clone/tasks/naming.ts";
 import {
   hasFailedCheck,
   isCalledOff,
@@ -13,14 +13,14 @@ import {
   type Task,
   tasksAbove,
   unlandedLine,
-} from "../tasks/task.ts";
+} from "../../clone/tasks/task.ts";
 import { policyOf } from "./admit/clone-view.ts";
 import { strandedIn } from "./admit/stranded.ts";
 import type { Admission } from "./admit/types.ts";
 import { cancelIn } from "./deliver/cancel.ts";
 import { withNewSnapshot } from "./sharing/lookup.ts";
 import { vetoOf } from "./sharing/objections.ts";
-import { isBeingSent } from "../outbox/record.ts";
+import { isBeingSent } from "../../clone/outbox/record.ts";
 
 /**
  * Moves a task and those above it. The task itself goes last, so that a killed command can be repeated.

@@ -1,21 +1,21 @@
 /** Tells a waiting caller what the lander's steps mean for the caller's own tasks. */
 import type { Call } from "../call/options.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { hasResult } from "../chain/early.ts";
-import { taskNumberOf } from "../chain/task-names.ts";
-import { runningIn, waitOf } from "../lander/describe-wait.ts";
-import { describeObstacle } from "../lander/progress.ts";
-import type { Action, View, Work } from "../lander/view.ts";
-import { estimateWaits } from "../reports/estimate.ts";
-import { HOST } from "../train/facts.ts";
-import { type ActiveRun, activityOf, isBehindFailure } from "../train/progress.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { hasResult } from "../../queue/chain/early.ts";
+import { taskNumberOf } from "../../queue/chain/task-names.ts";
+import { runningIn, waitOf } from "../../lander/loop/describe-wait.ts";
+import { describeObstacle } from "../../lander/loop/progress.ts";
+import type { Action, View, Work } from "../../lander/loop/view.ts";
+import { estimateWaits } from "../../reports/estimate.ts";
+import { HOST } from "../../lander/train/facts.ts";
+import { type ActiveRun, activityOf, isBehindFailure } from "../../lander/train/progress.ts";
 import {
   type Activity,
   describeProgress,
   type QueuedTask,
   type TaskProgress,
-} from "../train/progress-text.ts";
-import { isProbe } from "../train/run-kind.ts";
+} from "../../lander/train/progress-text.ts";
+import { isProbe } from "../../lander/train/run-kind.ts";
 
 export interface OwnProgress {
   /** Options for `waitForTicket`. */

@@ -1,8 +1,8 @@
 /** Makes the value that the steps of one call share. */
 import type { Call } from "../call/options.ts";
 import { warnOnceInto } from "../call/session.ts";
-import type { ResultDocument } from "../schemas.ts";
-import { participantId } from "../submit/participant.ts";
+import type { ResultDocument } from "../../reports/documents/schemas.ts";
+import { participantId } from "../../clone/enqueue/participant.ts";
 import type { Pipeline, PipelineOptions } from "./types.ts";
 
 export function createPipeline(

@@ -2,27 +2,27 @@
  * Queues tasks again after the one below them was repaired or given up. Each is replayed from its record, so there is
  * no half-finished rebase to store, and a call that was killed can be repeated.
  */
-import { spell } from "../../advice/spell.ts";
-import { isAgentqError } from "../../errors.ts";
-import { operationInProgress } from "../../git/merge-state/operation.ts";
-import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
-import type { Oid } from "../../git/types.ts";
+import { spell } from "../../../advice/spell.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { operationInProgress } from "../../../git/merge-state/operation.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { Context } from "../call/context.ts";
 import { type Call, waitOptions } from "../call/options.ts";
 import { type LandingSession, worktreeOf } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
-import { readClaims } from "../chain/claims.ts";
-import { readSnapshot } from "../chain/snapshot.ts";
-import type { SubmitRequest } from "../outbox/request.ts";
-import type { ResultDocument } from "../schemas.ts";
-import { isFenced } from "../submit/fence.ts";
-import { rivalsIn } from "../tasks/alternatives.ts";
-import { updateTicket } from "../tasks/events.ts";
-import { holds, orElse } from "../tasks/holdings.ts";
-import { plainRequest, withFlags } from "../tasks/inherit.ts";
-import { describeTask, labelOf, wordsFor } from "../tasks/naming.ts";
-import { isOutdated } from "../tasks/position.ts";
-import { refreshTasks } from "../tasks/refresh.ts";
+import { readClaims } from "../../queue/chain/claims.ts";
+import { readSnapshot } from "../../queue/chain/snapshot.ts";
+import type { SubmitRequest } from "../../clone/outbox/request.ts";
+import type { ResultDocument } from "../../reports/documents/schemas.ts";
+import { isFenced } from "../../clone/enqueue/fence.ts";
+import { rivalsIn } from "../../clone/tasks/alternatives.ts";
+import { updateTicket } from "../../clone/tasks/events.ts";
+import { holds, orElse } from "../../clone/tasks/holdings.ts";
+import { plainRequest, withFlags } from "../../clone/tasks/inherit.ts";
+import { describeTask, labelOf, wordsFor } from "../../clone/tasks/naming.ts";
+import { isOutdated } from "../../clone/tasks/position.ts";
+import { refreshTasks } from "../../clone/tasks/refresh.ts";
 import {
   canLand,
   isCalledOff,
@@ -35,13 +35,13 @@ import {
   unlandedLine,
   unsettledRepairs,
   withDueResolution,
-} from "../tasks/task.ts";
-import { holdsNewerVersion } from "../tasks/version.ts";
-import { ELSEWHERE } from "../tasks/worktree-id.ts";
-import { moveHead } from "../working-copy/rebuild/rebuild.ts";
-import { replayTask, standsOnBranch } from "../working-copy/rebuild/restack.ts";
-import { isManagedByJj } from "../working-copy/state.ts";
-import { readNotes } from "../working-copy/switch/notes.ts";
+} from "../../clone/tasks/task.ts";
+import { holdsNewerVersion } from "../../clone/tasks/version.ts";
+import { ELSEWHERE } from "../../clone/tasks/worktree-id.ts";
+import { moveHead } from "../../clone/working-copy/rebuild/rebuild.ts";
+import { replayTask, standsOnBranch } from "../../clone/working-copy/rebuild/restack.ts";
+import { isManagedByJj } from "../../clone/working-copy/state.ts";
+import { readNotes } from "../../clone/working-copy/switch/notes.ts";
 import { admit } from "./admit/mod.ts";
 import { trackBranch } from "./conclude/results.ts";
 import { deliver } from "./deliver/mod.ts";

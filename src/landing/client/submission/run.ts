@@ -9,12 +9,12 @@
  * `submit` and `revert` start at prepare, `flush` and labels at admit, and `wait` at await. `try` takes the first two
  * steps. Delivery takes only the value that admission returns, so no route can skip a check.
  */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError } from "../../../errors.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { tasksOf } from "../call/tasks.ts";
-import type { ResultDocument } from "../schemas.ts";
-import { isFenced } from "../submit/fence.ts";
-import { tasksAbove } from "../tasks/task.ts";
+import type { ResultDocument } from "../../reports/documents/schemas.ts";
+import { isFenced } from "../../clone/enqueue/fence.ts";
+import { tasksAbove } from "../../clone/tasks/task.ts";
 import { answerToEmpty } from "./admit/empty.ts";
 import { admit } from "./admit/mod.ts";
 import { awaitResult, leftToWaiter, namingTicket, type Waiter, withWaiter } from "./await.ts";
@@ -27,9 +27,9 @@ import { withNewSnapshot } from "./sharing/lookup.ts";
 import { assertNoRefusedKey } from "./sharing/refused-key.ts";
 import type { Pipeline, Prepared, Queued } from "./types.ts";
 import type { Admitted } from "./admit/types.ts";
-import { hasResult } from "../chain/early.ts";
+import { hasResult } from "../../queue/chain/early.ts";
 import { nextAlternative, nextOfTask, repeatedAlternative } from "./resolution/follow.ts";
-import { taskOrTicketName } from "../chain/task-names.ts";
+import { taskOrTicketName } from "../../queue/chain/task-names.ts";
 import { moveSubmitted } from "./move-tasks.ts";
 
 export { createPipeline } from "./pipeline.ts";

@@ -2,14 +2,14 @@
 import type * as z from "zod/mini";
 import type { Call, waitOptions } from "../call/options.ts";
 import type { LandingSession } from "../call/session.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { SubmitRequest } from "../outbox/request.ts";
-import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
-import type { WaitBudget } from "../outbox/wait-for-holder.ts";
-import type { ResultDocument } from "../schemas.ts";
-import type { QueuedTask } from "../train/progress-text.ts";
-import type { Doubt } from "../train/watch-failure.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { SubmitRequest } from "../../clone/outbox/request.ts";
+import type { Outbox, SubmissionRecord } from "../../clone/outbox/submissions.ts";
+import type { WaitBudget } from "../../clone/outbox/wait-for-holder.ts";
+import type { ResultDocument } from "../../reports/documents/schemas.ts";
+import type { QueuedTask } from "../../lander/train/progress-text.ts";
+import type { Doubt } from "../../lander/train/watch-failure.ts";
 
 export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly attempts: number;

@@ -4,9 +4,9 @@
  */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { parseBoolean } from "../../git/config/config-file.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
+import { parseBoolean } from "../../../git/config/config-file.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
 
 /** Runs before a ticket is pushed. If it throws, no ticket is created. */
 export type BeforePush = (candidate: Oid, tip: Oid | null, origin: Origin) => Promise<void>;

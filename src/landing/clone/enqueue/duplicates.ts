@@ -10,8 +10,8 @@
  */
 import { sentTicket } from "./find-ticket.ts";
 import { stateOf, wasSent } from "../outbox/state.ts";
-import { numberOf } from "../chain/chain.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { submissionId } from "../outbox/ids.ts";
 import { warnOfLostCheck, withRequest } from "./resubmit.ts";
 import type { SubmitRequest } from "./submit-request.ts";

@@ -6,21 +6,21 @@
  * unnoticed: its response was lost, the process died, or another process delivered the same submission. In those cases
  * the newer tickets are searched for the id before pushing again.
  */
-import { isAgentqError } from "../../errors.ts";
-import type { Clock } from "../../platform/clock.ts";
-import { eitherOf } from "../../git/objects/either-of.ts";
-import type { ObjectReader, Oid, RefUpdate } from "../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import { eitherOf } from "../../../git/objects/either-of.ts";
+import type { ObjectReader, Oid, RefUpdate } from "../../../git/types.ts";
 import type { BeforePush } from "./before-push.ts";
 import type { Draft } from "../outbox/request.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import type { NewCommit } from "../chain/chain-commit.ts";
-import { faultOf, foundAfterStop, isRefusedForGood, pushOnce } from "../chain/push.ts";
-import { createRetry, PATIENCE_MS } from "../chain/push-retry.ts";
-import type { LockReservation } from "../lease/reservation.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import type { NewCommit } from "../../queue/chain/chain-commit.ts";
+import { faultOf, foundAfterStop, isRefusedForGood, pushOnce } from "../../queue/chain/push.ts";
+import { createRetry, PATIENCE_MS } from "../../queue/chain/push-retry.ts";
+import type { LockReservation } from "../../queue/lease/reservation.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
 import { objectionOfFence } from "./fence.ts";
 import { ticketCommits } from "./ticket-commits.ts";
-import { retryAfterMs } from "../../git/transport/protocol/again.ts";
+import { retryAfterMs } from "../../../git/transport/protocol/again.ts";
 
 /** The longest pause after a lost race, in milliseconds. */
 const MAX_BACKOFF_MS = 10_000;

@@ -2,16 +2,16 @@
  * Lets only one repair of a ticket into the queue. A ticket is pushed only if its task has none that its submitter has
  * not seen. The check reads the snapshot that the push compares and swaps, so it is atomic.
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { numberOf } from "../chain/chain.ts";
-import { readDecisions } from "../chain/decision-log.ts";
-import { describeClosing } from "../chain/decision-text.ts";
-import { type Closing, isClosing } from "../chain/decisions.ts";
-import type { Follows } from "../chain/message-schemas.ts";
-import { CHECKPOINT_EVERY } from "../chain/names.ts";
-import { ticketsFrom } from "../chain/read-ahead.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { readDecisions } from "../../queue/chain/decision-log.ts";
+import { describeClosing } from "../../queue/chain/decision-text.ts";
+import { type Closing, isClosing } from "../../queue/chain/decisions.ts";
+import type { Follows } from "../../queue/chain/message-schemas.ts";
+import { CHECKPOINT_EVERY } from "../../queue/chain/names.ts";
+import { ticketsFrom } from "../../queue/chain/read-ahead.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import type { Draft } from "../outbox/request.ts";
 import { originalOf } from "../tasks/alternatives.ts";
 import type { QueueView } from "../tasks/ledger/read.ts";

@@ -1,7 +1,7 @@
 /** Finds a recorded submission's ticket in the queue. */
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { isBehindGap } from "../chain/messages.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { isBehindGap } from "../../queue/chain/messages.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { wasSent } from "../outbox/state.ts";
 import type { SubmissionRecord } from "../outbox/submissions.ts";
 import { findSubmission } from "./enqueue.ts";

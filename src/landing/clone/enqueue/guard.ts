@@ -1,17 +1,17 @@
 /** The guard that keeps secrets and stray files out of the origin. All unlanded commits are pushed with a ticket, so all are examined. */
 import { submitFlags } from "../outbox/request.ts";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import type { GuardSettings } from "../checks/secret-settings.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { GuardSettings } from "../../settings/secret-settings.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
-import { describeFinding, documentOfFinding, MAX_EXAMINED_BYTES } from "../secrets/findings.ts";
-import { guardedVariables } from "../../secrets/placeholders.ts";
-import { findingId } from "../secrets/suspects.ts";
-import { findSecrets } from "../../secrets/token-formats.ts";
-import { isPlainWord } from "../../secrets/variables.ts";
+import { describeFinding, documentOfFinding, MAX_EXAMINED_BYTES } from "../guard/findings.ts";
+import { guardedVariables } from "../../../secrets/placeholders.ts";
+import { findingId } from "../guard/suspects.ts";
+import { findSecrets } from "../../../secrets/token-formats.ts";
+import { isPlainWord } from "../../../secrets/variables.ts";
 import { type Destination, examineUnlanded } from "./unlanded-secrets.ts";
 
 export interface GuardOptions {

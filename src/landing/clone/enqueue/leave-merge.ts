@@ -1,25 +1,25 @@
 /**
  * After a refused merge, leaves the same merge in progress in the submitter's clone, to be resolved and resubmitted.
  */
-import type { CommitReader } from "../../git/history/history.ts";
-import { leaveMergeInProgress, type LeaveOutcome } from "../../git/merge-state/in-progress.ts";
-import { mergeTitle } from "../../git/merge-state/merge-state.ts";
-import { operationInProgress } from "../../git/merge-state/operation.ts";
-import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { dropFlag } from "../../merge/gate/drops.ts";
-import { mergeSteps } from "../../merge/merge-commits.ts";
-import { overlay } from "../../merge/overlay.ts";
-import { repositoryMergeOptions } from "../../merge/repository-options.ts";
-import { inTurns } from "../../merge/steps.ts";
-import type { MergeOptions } from "../../merge/types.ts";
-import { byNameAt } from "../integrate/by-name.ts";
-import { forRevert, isRevertCommit } from "../integrate/revert-merge.ts";
-import { findRewrites, withRewrites } from "../integrate/provenance/landed.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
-import type { Landings } from "../workspace/workspace.ts";
+import type { CommitReader } from "../../../git/history/history.ts";
+import { leaveMergeInProgress, type LeaveOutcome } from "../../../git/merge-state/in-progress.ts";
+import { mergeTitle } from "../../../git/merge-state/merge-state.ts";
+import { operationInProgress } from "../../../git/merge-state/operation.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { dropFlag } from "../../../merge/gate/drops.ts";
+import { mergeSteps } from "../../../merge/merge-commits.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import { repositoryMergeOptions } from "../../../merge/repository-options.ts";
+import { inTurns } from "../../../merge/steps.ts";
+import type { MergeOptions } from "../../../merge/types.ts";
+import { byNameAt } from "../../lander/integrate/by-name.ts";
+import { forRevert, isRevertCommit } from "../../lander/integrate/revert-merge.ts";
+import { findRewrites, withRewrites } from "../../lander/integrate/provenance/landed.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
+import type { Landings } from "../../lander/workspace/workspace.ts";
 
 export type LeftMerge =
   | LeaveOutcome & {

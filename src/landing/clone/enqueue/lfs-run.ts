@@ -2,14 +2,17 @@
 import { Buffer } from "node:buffer";
 import { existsSync, rmSync } from "node:fs";
 import { tmpdir } from "node:os";
-import { childEnvironment, soleCredentialHelper } from "../../git/repository/child-environment.ts";
-import type { ConfigEntry } from "../../git/config/config-file.ts";
-import type { Env } from "../../git/config/config-sources.ts";
-import type { Login } from "../../git/types.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import { runCommand } from "../../platform/process/process.ts";
-import { temporaryDirectory } from "../../platform/fs/temporary.ts";
-import { whileWaiting } from "../../platform/waiting.ts";
+import {
+  childEnvironment,
+  soleCredentialHelper,
+} from "../../../git/repository/child-environment.ts";
+import type { ConfigEntry } from "../../../git/config/config-file.ts";
+import type { Env } from "../../../git/config/config-sources.ts";
+import type { Login } from "../../../git/types.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import { runCommand } from "../../../platform/process/process.ts";
+import { temporaryDirectory } from "../../../platform/fs/temporary.ts";
+import { whileWaiting } from "../../../platform/waiting.ts";
 
 /** Our credential helper supplies its login only while a marker directory exists. A rejection removes it. */
 const GIVE_LOGIN = '[ -d "$AGENTQ_LFS_VALID" ] && printf %s "$AGENTQ_LFS_LOGIN"';

@@ -1,18 +1,22 @@
 /** Uploads LFS content with the installed git-lfs, which `git push` does through its pre-push hook. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../../errors.ts";
-import { commandEntries } from "../../git/config/config-command.ts";
-import type { ConfigEntry } from "../../git/config/config-file.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { decode } from "../../git/transport/http/credential-bytes.ts";
-import { givenCredential } from "../../git/transport/http/credentials.ts";
-import { parseRemoteUrl, type RemoteLocation, resolveRemote } from "../../git/transport/remote.ts";
-import type { Login, Origin } from "../../git/types.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { withoutSecrets } from "../../secrets/redactor.ts";
-import { isInstalled } from "../checks/sandbox.ts";
+import { AgentqError } from "../../../errors.ts";
+import { commandEntries } from "../../../git/config/config-command.ts";
+import type { ConfigEntry } from "../../../git/config/config-file.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { decode } from "../../../git/transport/http/credential-bytes.ts";
+import { givenCredential } from "../../../git/transport/http/credentials.ts";
+import {
+  parseRemoteUrl,
+  type RemoteLocation,
+  resolveRemote,
+} from "../../../git/transport/remote.ts";
+import type { Login, Origin } from "../../../git/types.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { withoutSecrets } from "../../../secrets/redactor.ts";
+import { isInstalled } from "../../settings/sandbox.ts";
 import { placeOfUrl } from "../outbox/matching.ts";
 import type { PushTarget } from "./before-push.ts";
 import { runLfs } from "./lfs-run.ts";

@@ -1,6 +1,6 @@
 /** Guards against a mistyped branch. Only an empty origin gets a new branch without `--create-branch`. */
-import { AgentqError } from "../../errors.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 
 /** How many branches of the origin are named in a hint. */
 const NAMED = 6;

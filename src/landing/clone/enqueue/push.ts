@@ -4,12 +4,12 @@
  * A push ends in one of three ways: the ticket exists, it certainly does not, or nobody can tell yet. Only the second
  * lets the caller undo what it has recorded.
  */
-import { isAgentqError } from "../../errors.ts";
-import type { Origin } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { isRefusedForNow } from "../chain/passing-refusal.ts";
-import { foundAfterStop, isRefusedForGood } from "../chain/push.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Origin } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { isRefusedForNow } from "../../queue/chain/passing-refusal.ts";
+import { foundAfterStop, isRefusedForGood } from "../../queue/chain/push.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
 import type { Draft } from "../outbox/request.ts";
 import { enqueue, type EnqueueOptions, findSubmission } from "./enqueue.ts";
 import { isFenced } from "./fence.ts";

@@ -1,29 +1,29 @@
 /** Finds the LFS content and the submodule commits that a candidate's new commits refer to (before-push.ts). */
 import { createReadStream, statSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { enumerate } from "../../git/history/enumerate.ts";
-import { lfsPointer } from "../../git/objects/lfs-pointer.ts";
-import { refuseUnsendable } from "../../git/objects/missing-blobs.ts";
-import { newLeaves, oldObjects } from "../../git/history/new-leaves.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import { quotePath } from "../../git/paths/path-quote.ts";
-import { promisorsOf } from "../../git/transport/push-lacking.ts";
-import { listRefs } from "../../git/refs/refs.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
-import { isGitlinkMode } from "../../git/objects/tree.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import { ioError } from "../../platform/fs/durable.ts";
-import { createHash } from "../../platform/hash.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { enumerate } from "../../../git/history/enumerate.ts";
+import { lfsPointer } from "../../../git/objects/lfs-pointer.ts";
+import { refuseUnsendable } from "../../../git/objects/missing-blobs.ts";
+import { newLeaves, oldObjects } from "../../../git/history/new-leaves.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import { quotePath } from "../../../git/paths/path-quote.ts";
+import { promisorsOf } from "../../../git/transport/push-lacking.ts";
+import { listRefs } from "../../../git/refs/refs.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import { isGitlinkMode } from "../../../git/objects/tree.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import { ioError } from "../../../platform/fs/durable.ts";
+import { createHash } from "../../../platform/hash.ts";
 import type { PushTarget } from "./before-push.ts";
-import { leadsTo } from "../storage/same-origin.ts";
+import { leadsTo } from "../../queue/objects/same-origin.ts";
 import { uploadLfs } from "./lfs-upload.ts";
-import { CHAIN_WORDS } from "../chain/names.ts";
-import { isInstalled } from "../checks/sandbox.ts";
+import { CHAIN_WORDS } from "../../queue/chain/names.ts";
+import { isInstalled } from "../../settings/sandbox.ts";
 import { assertSubmodulePushed } from "./submodule-pushed.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
 
 /** @throws `submodule-unpushed`, `lfs-upload-failed` */
 export async function publishReferenced(

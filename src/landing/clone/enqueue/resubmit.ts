@@ -2,7 +2,7 @@
  * Handles a commit that is submitted again with other options. A record takes the new options, but a ticket cannot
  * change.
  */
-import type { TicketEntry } from "../chain/chain.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
 import type { SubmissionRecord } from "../outbox/submissions.ts";
 import { flagsOf, type SubmitRequest, termsOf, type TicketFlags } from "../outbox/request.ts";
 

@@ -5,13 +5,18 @@
 import { wasSent } from "../outbox/state.ts";
 import { sentTicket, ticketOf, unnotedTicket } from "./find-ticket.ts";
 import { pushTicket } from "./push.ts";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { findResult } from "../chain/early.ts";
-import { type Queue, readSnapshot, readSnapshotWith, type Snapshot } from "../chain/snapshot.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { readControl } from "../lease/control.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { findResult } from "../../queue/chain/early.ts";
+import {
+  type Queue,
+  readSnapshot,
+  readSnapshotWith,
+  type Snapshot,
+} from "../../queue/chain/snapshot.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { readControl } from "../../queue/lease/control.ts";
 import { delivering } from "../outbox/in-flight.ts";
 import { differsFromRequest, warnOfLostCheck, withRequest } from "./resubmit.ts";
 import type { SubmitRequest } from "./submit-request.ts";

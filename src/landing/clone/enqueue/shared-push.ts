@@ -20,10 +20,10 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { stateOf } from "../outbox/state.ts";
-import { hashObject } from "../../git/objects/oid.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import { lockOpen } from "../../platform/fs/flock.ts";
-import { makeBelow } from "../../platform/fs/make-below.ts";
+import { hashObject } from "../../../git/objects/oid.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import { lockOpen } from "../../../platform/fs/flock.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
 import { isForQueue, isInView } from "../outbox/matching.ts";
 import { draftOf, type SubmissionRecord } from "../outbox/submissions.ts";
 import type { OtherSubmission } from "./enqueue.ts";

@@ -1,6 +1,6 @@
 /** The limits of a request to land a commit. */
-import { AgentqError } from "../../errors.ts";
-import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../chain/messages.ts";
+import { AgentqError } from "../../../errors.ts";
+import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../../queue/chain/messages.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 
 export { type SubmitRequest, termsOf } from "../outbox/request.ts";

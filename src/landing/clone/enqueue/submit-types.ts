@@ -1,9 +1,9 @@
 /** The inputs and results of submitting. */
-import type { ObjectReader } from "../../git/types.ts";
-import type { Clock } from "../../platform/clock.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { LockReservation } from "../lease/reservation.ts";
+import type { ObjectReader } from "../../../git/types.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { LockReservation } from "../../queue/lease/reservation.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { WaitBudget } from "../outbox/wait-for-holder.ts";

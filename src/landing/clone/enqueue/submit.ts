@@ -3,8 +3,8 @@
  * noted afterwards. A rerun after a crash finds its ticket by that note or by the submission's id.
  */
 import { pushTicket } from "./push.ts";
-import { numberOf } from "../chain/chain.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
 import { mergeDuplicates } from "./duplicates.ts";
 import { isSame, newRecord, type SubmitPlace } from "../outbox/matching.ts";
 import { owner } from "../outbox/record.ts";

@@ -2,14 +2,14 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
-import { AgentqError } from "../../errors.ts";
-import { isReachable } from "../../git/history/ancestry.ts";
-import { quotePath } from "../../git/paths/path-quote.ts";
-import { unsafePath } from "../../git/paths/path-safety.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import type { TreeEntry } from "../../git/objects/tree.ts";
-import type { Oid } from "../../git/types.ts";
-import { readMark } from "../../git/worktree/worktree-admin.ts";
+import { AgentqError } from "../../../errors.ts";
+import { isReachable } from "../../../git/history/ancestry.ts";
+import { quotePath } from "../../../git/paths/path-quote.ts";
+import { unsafePath } from "../../../git/paths/path-safety.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import type { TreeEntry } from "../../../git/objects/tree.ts";
+import type { Oid } from "../../../git/types.ts";
+import { readMark } from "../../../git/worktree/worktree-admin.ts";
 
 /**
  * Checks the commit against the submodule's remote-tracking branches, as git does. A submodule passes if it is not

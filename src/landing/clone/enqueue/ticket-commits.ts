@@ -1,13 +1,13 @@
 /** Makes the chain entries of new tickets. */
-import type { Oid } from "../../git/types.ts";
-import type { Clock } from "../../platform/clock.ts";
-import { chainCommit, genesisOf, type NewCommit } from "../chain/chain-commit.ts";
-import type { TicketEntry } from "../chain/chain-entry.ts";
-import { kernelId } from "../../platform/process/cpu-load.ts";
-import { numberOf } from "../chain/chain.ts";
-import { type Lists, listsAfter } from "../chain/lists.ts";
-import type { Ticket } from "../chain/message-schemas.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import { chainCommit, genesisOf, type NewCommit } from "../../queue/chain/chain-commit.ts";
+import type { TicketEntry } from "../../queue/chain/chain-entry.ts";
+import { kernelId } from "../../../platform/process/cpu-load.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { type Lists, listsAfter } from "../../queue/chain/lists.ts";
+import type { Ticket } from "../../queue/chain/message-schemas.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { type Draft, flagsOf, sharingOf } from "../outbox/request.ts";
 
 /** The commits that append `drafts` to the queue, and their entries. A new queue starts with a genesis commit. */

@@ -1,18 +1,18 @@
 /** Examines the commits that a candidate would bring to the origin, for the guard and for `scrub`. */
-import { isAgentqError } from "../../errors.ts";
-import { newCommits } from "../../git/history/enumerate.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import { branchConfigAt } from "../checks/branch-config.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
-import { type GuardSettings, secretSettingsAt } from "../checks/secret-settings.ts";
-import { type Finding, findingsIn, type Search } from "../secrets/findings.ts";
-import { guardedVariables } from "../../secrets/placeholders.ts";
-import { isGuarded } from "../secrets/suspects.ts";
-import { leadsTo } from "../storage/same-origin.ts";
-import { trackedTip } from "../storage/tracked-tip.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { newCommits } from "../../../git/history/enumerate.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
+import { branchConfigAt } from "../../settings/branch-config.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
+import { type GuardSettings, secretSettingsAt } from "../../settings/secret-settings.ts";
+import { type Finding, findingsIn, type Search } from "../guard/findings.ts";
+import { guardedVariables } from "../../../secrets/placeholders.ts";
+import { isGuarded } from "../guard/suspects.ts";
+import { leadsTo } from "../../queue/objects/same-origin.ts";
+import { trackedTip } from "../../queue/objects/tracked-tip.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
 
 export interface Destination {
   readonly url: string;
@@ -147,12 +147,12 @@ async function fetchSettings(
     for (const commit of commits.toReversed()) branchConfigAt(objects, commit);
     return secretSettingsAt(objects, commits);
   }
-  const { readingTip } = await import("../workspace/read-tip.ts");
+  const { readingTip } = await import("../../lander/workspace/read-tip.ts");
   const fetched = await readingTip(origin, commits[1], { clone, ...(signal && { signal }) }, read)
     .catch(async (error) => {
       // The clone may be read-only, and a shallow origin's history may end before the clone's begins.
       if (!isAgentqError(error, "object-missing", "io-error")) throw error;
-      const { peek } = await import("../../git/history/shallow-fetch.ts");
+      const { peek } = await import("../../../git/history/shallow-fetch.ts");
       return await peek(origin, clone, read, signal);
     })
     .catch((error) => isAgentqError(error, "pins-invalid") ? null : Promise.reject(error));

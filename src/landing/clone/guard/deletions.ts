@@ -1,8 +1,8 @@
 /** Finds a commit that deletes so many files that its working copy may have lost them. Paths are byte strings. */
 import { posix } from "node:path";
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import { groupBy } from "../../platform/group-by.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { groupBy } from "../../../platform/group-by.ts";
 
 const MAX_DELETED_FILES = 100;
 /** Above this number, it is also a flood to delete more files than remain. */

@@ -1,22 +1,22 @@
 /** Finds the secrets, stray files and floods of deletions in commits. It reads objects and changes nothing. */
 import { Buffer, isUtf8 } from "node:buffer";
-import { isAgentqError } from "../../errors.ts";
-import { newLeaves } from "../../git/history/new-leaves.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { formatOf } from "../../git/objects/object-format.ts";
-import { asBuffer } from "../../git/objects/oid.ts";
-import { isFileMode, isTreeMode, type TreeEntry } from "../../git/objects/tree.ts";
-import { quotePath } from "../../git/paths/path-quote.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import type { Version } from "../../merge/entry.ts";
-import { listedDifferences, listedPaths } from "../../merge/listed-paths.ts";
-import { pathText } from "../../merge/state.ts";
-import { type Difference, treePaths } from "../../merge/tree-paths.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { newLeaves } from "../../../git/history/new-leaves.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { formatOf } from "../../../git/objects/object-format.ts";
+import { asBuffer } from "../../../git/objects/oid.ts";
+import { isFileMode, isTreeMode, type TreeEntry } from "../../../git/objects/tree.ts";
+import { quotePath } from "../../../git/paths/path-quote.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import type { Version } from "../../../merge/entry.ts";
+import { listedDifferences, listedPaths } from "../../../merge/listed-paths.ts";
+import { pathText } from "../../../merge/state.ts";
+import { type Difference, treePaths } from "../../../merge/tree-paths.ts";
 import { deletionFlood } from "./deletions.ts";
-import { KEY_FILE_BYTES } from "../../secrets/suspect-paths.ts";
+import { KEY_FILE_BYTES } from "../../../secrets/suspect-paths.ts";
 import { type Category, findingId, suspectsIn } from "./suspects.ts";
-import { findSecrets } from "../../secrets/token-formats.ts";
-import { isPlainWord } from "../../secrets/variables.ts";
+import { findSecrets } from "../../../secrets/token-formats.ts";
+import { isPlainWord } from "../../../secrets/variables.ts";
 
 export interface Finding {
   /** What `--accept` takes. The findings in one version of a file share it. */

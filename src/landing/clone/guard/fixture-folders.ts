@@ -1,5 +1,5 @@
 /** Tells a `node_modules` folder that somebody wrote for a test from an installed one. Paths are byte strings. */
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
 
 /** What npm, pnpm, Yarn, Bun and Deno leave in a folder that they fill. */
 const INSTALLER_FILE =

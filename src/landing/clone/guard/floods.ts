@@ -1,7 +1,7 @@
 /** Finds places with more new files than anybody writes by hand, such as a cache or the output of a build. */
 import { posix } from "node:path";
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { groupBy } from "../../platform/group-by.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { groupBy } from "../../../platform/group-by.ts";
 
 const MAX_NEW_FILES = 1000;
 /** A subfolder with this share of a flood is named in its place, which spares the sources beside it. */

@@ -3,7 +3,7 @@
  * within a file or a message is replaced by a marker, in every version, so that the other changes and all merges keep
  * their meaning. The files of a flood of deletions come back.
  */
-import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
+import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
 import {
   compareTreeEntries,
   isTreeMode,
@@ -11,12 +11,12 @@ import {
   parseTree,
   serializeTree,
   type TreeEntry,
-} from "../../git/objects/tree.ts";
-import type { ObjectDatabase, Oid } from "../../git/types.ts";
-import { newLeaves } from "../../git/history/new-leaves.ts";
-import { formatOf, isEmptyTree } from "../../git/objects/object-format.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
-import { groupBy } from "../../platform/group-by.ts";
+} from "../../../git/objects/tree.ts";
+import type { ObjectDatabase, Oid } from "../../../git/types.ts";
+import { newLeaves } from "../../../git/history/new-leaves.ts";
+import { formatOf, isEmptyTree } from "../../../git/objects/object-format.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { groupBy } from "../../../platform/group-by.ts";
 import { decodeText, type FileText, type Finding, readText } from "./findings.ts";
 
 export const MARKER = "REDACTED";

@@ -1,6 +1,6 @@
 /** The `--json` documents of `scrub` and `purge`. */
 import * as z from "zod/mini";
-import { WHOLE_OID } from "../../git/objects/object-format.ts";
+import { WHOLE_OID } from "../../../git/objects/object-format.ts";
 
 const oid = z.string().check(z.regex(WHOLE_OID));
 

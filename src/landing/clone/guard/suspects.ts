@@ -3,17 +3,17 @@
  * `submit -m` to the working copy. Paths are byte strings.
  */
 import { posix } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { parseConfig } from "../../git/config/config-file.ts";
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { isGitlinkMode, isSymlinkMode } from "../../git/objects/tree.ts";
-import type { Oid } from "../../git/types.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import { hash } from "../../platform/hash.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { parseConfig } from "../../../git/config/config-file.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { isGitlinkMode, isSymlinkMode } from "../../../git/objects/tree.ts";
+import type { Oid } from "../../../git/types.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import { hash } from "../../../platform/hash.ts";
 import { fixtureFolders } from "./fixture-folders.ts";
 import { floodsAmong } from "./floods.ts";
-import { jsonHoldsSecret } from "../../secrets/settings-files.ts";
+import { jsonHoldsSecret } from "../../../secrets/settings-files.ts";
 import {
   bytecodeFolder,
   credentialKind,
@@ -27,8 +27,8 @@ import {
   mayBeMountPoint,
   mayBeSource,
   PRIVATE_KEY,
-} from "../../secrets/suspect-paths.ts";
-import { findSecrets } from "../../secrets/token-formats.ts";
+} from "../../../secrets/suspect-paths.ts";
+import { findSecrets } from "../../../secrets/token-formats.ts";
 
 /** What a commit or a working copy changes. */
 export interface Change {

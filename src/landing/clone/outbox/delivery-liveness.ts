@@ -9,9 +9,9 @@ import {
   type Life,
   LIFE_MARK,
   showLife,
-} from "../../platform/process/liveness.ts";
-import { makeBelow } from "../../platform/fs/make-below.ts";
-import type { Json } from "../../store/types.ts";
+} from "../../../platform/process/liveness.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
+import type { Json } from "../../../store/types.ts";
 
 const directoryIn = (stateDirectory: string) => join(stateDirectory, "deliveries");
 

@@ -3,9 +3,9 @@
  * delivers the submission.
  */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import type { Json } from "../../store/types.ts";
+import { AgentqError } from "../../../errors.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import type { Json } from "../../../store/types.ts";
 
 /** The note on a job queue's claim: its owner, its start in Unix milliseconds, and its duration. */
 const leaseNote = z.object({ owner: z.string(), wall: z.number(), ms: z.number() });

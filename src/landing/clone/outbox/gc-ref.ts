@@ -17,14 +17,14 @@ import {
   writeFileSync,
 } from "node:fs";
 import { dirname } from "node:path";
-import { withPackedRefs } from "../../git/refs/packed-refs.ts";
-import { checkRefName } from "../../git/refs/ref-name.ts";
-import { removePackedRef, updateRef } from "../../git/refs/ref-update.ts";
-import { holdsCommit, openRepository } from "../../git/repository/repository.ts";
-import { breakStaleLock } from "../../git/transport/file/ref-lock.ts";
-import { syncDirectory } from "../../platform/fs/durable.ts";
-import { makeBelow } from "../../platform/fs/make-below.ts";
-import { removeFile } from "../../platform/fs/remove-file.ts";
+import { withPackedRefs } from "../../../git/refs/packed-refs.ts";
+import { checkRefName } from "../../../git/refs/ref-name.ts";
+import { removePackedRef, updateRef } from "../../../git/refs/ref-update.ts";
+import { holdsCommit, openRepository } from "../../../git/repository/repository.ts";
+import { breakStaleLock } from "../../../git/transport/file/ref-lock.ts";
+import { syncDirectory } from "../../../platform/fs/durable.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
+import { removeFile } from "../../../platform/fs/remove-file.ts";
 import type { SubmissionRecord } from "./record.ts";
 import type { Caller } from "./types.ts";
 

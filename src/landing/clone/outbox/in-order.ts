@@ -3,7 +3,7 @@
  * parent without the parent's check. Later submissions wait for one that another process is delivering. They skip
  * one whose delivery fails, because it may always fail.
  */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError } from "../../../errors.ts";
 import { mayBeSame, mayShareOrder, type SubmitPlace } from "./matching.ts";
 import { isBeingSent, type Outbox, type SubmissionRecord } from "./submissions.ts";
 import { waitForHolder } from "./wait-for-holder.ts";

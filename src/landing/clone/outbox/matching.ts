@@ -1,14 +1,14 @@
 /** Creates outbox records, and decides which clone, origin and queue a record belongs to. */
-import { holdsCommit } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { parseRemoteUrl } from "../../git/transport/remote.ts";
-import { formatOf, SHA1 } from "../../git/objects/object-format.ts";
-import { mountView } from "../../platform/fs/mount.ts";
-import type { Json } from "../../store/types.ts";
+import { holdsCommit } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { parseRemoteUrl } from "../../../git/transport/remote.ts";
+import { formatOf, SHA1 } from "../../../git/objects/object-format.ts";
+import { mountView } from "../../../platform/fs/mount.ts";
+import type { Json } from "../../../store/types.ts";
 import { submissionId } from "./ids.ts";
 import { type SubmitRequest, termsOf } from "./request.ts";
 import type { SubmissionRecord } from "./record.ts";
-import { isSameOrigin, placeOfUrl } from "../storage/same-origin.ts";
+import { isSameOrigin, placeOfUrl } from "../../queue/objects/same-origin.ts";
 
 export { isSameOrigin, placeOfUrl };
 

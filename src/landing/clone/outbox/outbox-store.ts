@@ -1,8 +1,8 @@
 /** The outbox's operations, implemented on the durable store. */
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import type { Claim, Json, MessageInfo, Receipt, Store } from "../../store/types.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import type { Claim, Json, MessageInfo, Receipt, Store } from "../../../store/types.ts";
 import { hasEnded, startLiveness } from "./delivery-liveness.ts";
 import { takenBy } from "./foreign-claim.ts";
 import {

@@ -1,15 +1,15 @@
 /** The format of an outbox record, and of the claim that says which process holds it. */
 import * as z from "zod/mini";
 import { Buffer } from "node:buffer";
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import {
   isProcessAlive,
   type ProcessIdentity,
   processIdentity,
-} from "../../platform/process/host.ts";
-import type { Claim, Json } from "../../store/types.ts";
-import { afterSchema, count, followsSchema, oid } from "../chain/message-schemas.ts";
-import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../chain/messages.ts";
+} from "../../../platform/process/host.ts";
+import type { Claim, Json } from "../../../store/types.ts";
+import { afterSchema, count, followsSchema, oid } from "../../queue/chain/message-schemas.ts";
+import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../../queue/chain/messages.ts";
 import { leaseLeft } from "./foreign-claim.ts";
 import { pushing } from "./in-flight.ts";
 import { type Draft, type SubmitRequest, termsOf } from "./request.ts";

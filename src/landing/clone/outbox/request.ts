@@ -1,8 +1,8 @@
 /** A request to land a commit: what the outbox records and a ticket carries. */
-import { DEFAULTS, type Flags } from "../../advice/command.ts";
-import type { Oid } from "../../git/types.ts";
-import type { ReflogEntry } from "../../git/refs/reflog.ts";
-import type { After, Approval, Follows, Ticket } from "../chain/message-schemas.ts";
+import { DEFAULTS, type Flags } from "../../../advice/command.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { ReflogEntry } from "../../../git/refs/reflog.ts";
+import type { After, Approval, Follows, Ticket } from "../../queue/chain/message-schemas.ts";
 
 /** The options that have the same name in a request, a ticket and a document. */
 export interface TicketFlags {

@@ -7,8 +7,8 @@
  *     queued ◀────────────────────────┴──────────────────┘
  *      └──▶ finished
  */
-import { hasResult } from "../chain/early.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
+import { hasResult } from "../../queue/chain/early.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
 import { isOwn, type SubmitPlace } from "./matching.ts";
 import { isBeingSent, isBeingSubmitted, isDue, type SubmissionRecord } from "./record.ts";
 

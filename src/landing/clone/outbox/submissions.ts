@@ -19,11 +19,11 @@
  */
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { makeRoom } from "../../platform/fs/durable.ts";
-import type { Input } from "../../platform/fs/inputs.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { storePaths } from "../../store/layout.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { makeRoom } from "../../../platform/fs/durable.ts";
+import type { Input } from "../../../platform/fs/inputs.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { storePaths } from "../../../store/layout.ts";
 import { onStore } from "./outbox-store.ts";
 import type { Caller, Outbox } from "./types.ts";
 import { ticketNotesDirectory } from "./ticket-notes.ts";
@@ -46,7 +46,7 @@ export async function openOutbox(
 ): Promise<Outbox | null> {
   const root = submissionsDirectory(stateDirectory);
   if (!hasPayloads(stateDirectory, root)) return null;
-  const { openStore } = await import("../../store/mod.ts");
+  const { openStore } = await import("../../../store/mod.ts");
   try {
     return onStore(await openStore(root, { recoverStale: true }), stateDirectory, caller);
   } catch (error) {
@@ -133,7 +133,7 @@ export async function createOutbox(
 ): Promise<Outbox> {
   const root = submissionsDirectory(stateDirectory);
   try {
-    const { initStore, openStore } = await import("../../store/mod.ts");
+    const { initStore, openStore } = await import("../../../store/mod.ts");
     for (let attempt = 0;; attempt++) {
       try {
         const store = await openStore(root, { recoverStale: true });

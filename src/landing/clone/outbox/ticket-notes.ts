@@ -5,8 +5,8 @@
  */
 import { closeSync, constants, openSync, readdirSync, unlinkSync } from "node:fs";
 import { join } from "node:path";
-import { errnoOf, ioError } from "../../platform/fs/durable.ts";
-import { makeBelow } from "../../platform/fs/make-below.ts";
+import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
 
 export interface TicketNotes {
   /** Maps the names of submissions to their ticket numbers. */

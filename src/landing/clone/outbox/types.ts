@@ -1,6 +1,6 @@
 /** The interface of the outbox. */
-import type { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import type { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { SubmissionRecord } from "./record.ts";
 
 /** The command that uses the outbox. */

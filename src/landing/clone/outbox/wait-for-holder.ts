@@ -2,10 +2,10 @@
  * Waits for a submission that another process holds, until that process gets a ticket or releases its claim. The user
  * is told what the wait is for.
  */
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import type { Clock } from "../../platform/clock.ts";
-import { PATIENCE_MS } from "../chain/push-retry.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import { PATIENCE_MS } from "../../queue/chain/push-retry.ts";
 import type { SubmissionRecord } from "./record.ts";
 import type { Outbox } from "./types.ts";
 

@@ -2,9 +2,9 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { hash } from "../../platform/hash.ts";
-import { count, oid } from "../chain/message-schemas.ts";
-import { REASONS } from "../chain/reasons.ts";
+import { hash } from "../../../platform/hash.ts";
+import { count, oid } from "../../queue/chain/message-schemas.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
 import type { SubmitPlace } from "../outbox/matching.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
 import { holds, orElse, unlandedCommits } from "./holdings.ts";
@@ -12,11 +12,11 @@ import { taskFlagsOf, union } from "./inherit.ts";
 import { subjectsOf } from "./new-work.ts";
 import type { TaskStore } from "./store.ts";
 import { isInQueue, isOnBranch, type Task } from "./task.ts";
-import { isAgentqError } from "../../errors.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { marksOf } from "../integrate/provenance/commits.ts";
-import { repeatsChanges } from "../integrate/provenance/repeats.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { marksOf } from "../../lander/integrate/provenance/commits.ts";
+import { repeatsChanges } from "../../lander/integrate/provenance/repeats.ts";
 
 /** A note of 0.5 in `tasks/`, or a refusal of 0.2 to 0.5 in `refusals/`. */
 const noteSchema = z.object({

@@ -6,8 +6,8 @@
  *     lands                conflicts     lands
  *     does not land        lands         is refused by the rule for `after`
  */
-import type { After } from "../chain/message-schemas.ts";
-import { isMergeRefusal, REASONS } from "../chain/reasons.ts";
+import type { After } from "../../queue/chain/message-schemas.ts";
+import { isMergeRefusal, REASONS } from "../../queue/chain/reasons.ts";
 
 interface Alternative {
   readonly ticket: number | null;

@@ -5,9 +5,9 @@
  *
  * If the process dies after the push, `refreshTasks` finds the ticket by the task's id.
  */
-import type { Oid } from "../../git/types.ts";
-import type { Requirement } from "../checks/requires.ts";
-import { marksOf } from "../integrate/provenance/commits.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Requirement } from "../../settings/requires.ts";
+import { marksOf } from "../../lander/integrate/provenance/commits.ts";
 import type { SubmitPlace } from "../outbox/matching.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 import { orElse } from "./holdings.ts";

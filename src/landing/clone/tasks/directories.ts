@@ -1,6 +1,6 @@
 /** Where a clone's tasks are kept. `status` needs this without the cost of loading the store. */
 import { join } from "node:path";
-import { hash } from "../../platform/hash.ts";
+import { hash } from "../../../platform/hash.ts";
 
 /** The usual directory, and the one for a sandbox that makes the git directory read-only. */
 export function taskDirectories(

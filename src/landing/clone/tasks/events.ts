@@ -1,9 +1,9 @@
 /** Records what happens to a task after its submit: results from the queue, and the agent's decisions. */
-import { isAncestor } from "../../git/history/history.ts";
-import type { Oid } from "../../git/types.ts";
-import type { ResultEntry } from "../chain/chain.ts";
-import { REASONS } from "../chain/reasons.ts";
-import type { Queue } from "../chain/snapshot.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { ResultEntry } from "../../queue/chain/chain.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
 import type { TaskStore } from "./store.ts";
 import {
   type Attempt,

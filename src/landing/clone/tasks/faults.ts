@@ -1,9 +1,9 @@
 /** Records why a task has not reached the origin. That decides whether `wait` may send it again. */
-import { type AgentqError, isAgentqError } from "../../errors.ts";
-import { retryAfterMs } from "../../git/transport/protocol/again.ts";
-import type { Oid } from "../../git/types.ts";
-import { isContentRefusal } from "../chain/content-refusal.ts";
-import { isOfConnection } from "../lander/polling.ts";
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
+import { retryAfterMs } from "../../../git/transport/protocol/again.ts";
+import type { Oid } from "../../../git/types.ts";
+import { isContentRefusal } from "../../queue/chain/content-refusal.ts";
+import { isOfConnection } from "../../lander/loop/polling.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
 import { noteOutcome, updateTicket } from "./events.ts";
 import type { TaskStore } from "./store.ts";

@@ -1,16 +1,25 @@
 /** Finds which of a candidate's commits belong to which task. Git records no identity, so rewrites come from the reflog. */
-import { isAgentqError } from "../../errors.ts";
-import { commitsBetween, isAncestor } from "../../git/history/history.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { overlay } from "../../merge/overlay.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import { marksOf, mergeOptionsAt, parentsOf, summaryOf } from "../integrate/provenance/commits.ts";
-import { newCommits } from "../integrate/provenance/landed.ts";
-import { type Lineage, lineagesOf } from "../integrate/provenance/originals.ts";
-import { rebased } from "../integrate/provenance/own-changes.ts";
-import { partsOf } from "../integrate/provenance/parts.ts";
-import { type CloneHistory, cloneHistory, isFirstHand } from "../integrate/provenance/reflog.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { commitsBetween, isAncestor } from "../../../git/history/history.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import {
+  marksOf,
+  mergeOptionsAt,
+  parentsOf,
+  summaryOf,
+} from "../../lander/integrate/provenance/commits.ts";
+import { newCommits } from "../../lander/integrate/provenance/landed.ts";
+import { type Lineage, lineagesOf } from "../../lander/integrate/provenance/originals.ts";
+import { rebased } from "../../lander/integrate/provenance/own-changes.ts";
+import { partsOf } from "../../lander/integrate/provenance/parts.ts";
+import {
+  type CloneHistory,
+  cloneHistory,
+  isFirstHand,
+} from "../../lander/integrate/provenance/reflog.ts";
 import type { Form } from "./relate.ts";
 import { isOnBranch, type Task, taskState } from "./task.ts";
 

@@ -1,13 +1,13 @@
 /** Makes a clone's records of tasks from the origin, so that `reopen` and `submit` work on them as on its own. */
-import { isAgentqError } from "../../errors.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { landingsOf } from "../chain/early.ts";
-import type { Queue } from "../chain/snapshot.ts";
-import { marksOf } from "../integrate/provenance/commits.ts";
-import { findRewrites } from "../integrate/provenance/landed.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { landingsOf } from "../../queue/chain/early.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
+import { marksOf } from "../../lander/integrate/provenance/commits.ts";
+import { findRewrites } from "../../lander/integrate/provenance/landed.ts";
 import { requestOf } from "../outbox/request.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
 import { alternativesIn, originalOf } from "./alternatives.ts";
 import { taskQueueOf } from "./events.ts";
 import { holds, orElse, unlandedCommits } from "./holdings.ts";

@@ -1,7 +1,7 @@
 /** What a later ticket of a task takes over from the earlier ones. */
-import { DEFAULTS } from "../../advice/command.ts";
-import type { Oid } from "../../git/types.ts";
-import { isMergeRefusal, REASONS } from "../chain/reasons.ts";
+import { DEFAULTS } from "../../../advice/command.ts";
+import type { Oid } from "../../../git/types.ts";
+import { isMergeRefusal, REASONS } from "../../queue/chain/reasons.ts";
 import { flagsOf, type SubmitRequest } from "../outbox/request.ts";
 import { isOnBranch, lastTicket, type Task, type TaskFlags } from "./task.ts";
 

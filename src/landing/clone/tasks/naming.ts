@@ -1,6 +1,6 @@
 /** What text and commands call a task: the number of its first ticket, which is the same in every clone. */
-import type { Word } from "../../advice/command.ts";
-import { taskOrTicketName } from "../chain/task-names.ts";
+import type { Word } from "../../../advice/command.ts";
+import { taskOrTicketName } from "../../queue/chain/task-names.ts";
 import type { TaskStore } from "./store.ts";
 import type { Task } from "./task.ts";
 

@@ -1,12 +1,12 @@
 /** Describes the commits of a candidate that belong to no task yet. */
-import { isTreeBomb } from "../../git/objects/tree-bomb.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { pathText } from "../../merge/state.ts";
-import { isMergeRefusal } from "../chain/reasons.ts";
-import { listedPathsOf, summaryOf, treeBefore } from "../integrate/provenance/commits.ts";
-import { splitParts } from "../integrate/provenance/parts.ts";
-import { chooseTitle, isPlaceholder, type TitlePreferences } from "../integrate/title.ts";
+import { isTreeBomb } from "../../../git/objects/tree-bomb.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { pathText } from "../../../merge/state.ts";
+import { isMergeRefusal } from "../../queue/chain/reasons.ts";
+import { listedPathsOf, summaryOf, treeBefore } from "../../lander/integrate/provenance/commits.ts";
+import { splitParts } from "../../lander/integrate/provenance/parts.ts";
+import { chooseTitle, isPlaceholder, type TitlePreferences } from "../../lander/integrate/title.ts";
 import { editsInMerge, taskHistory } from "./change.ts";
 import { endOf, type Holding, isMerge, orElse } from "./holdings.ts";
 import type { Situation } from "./relate.ts";

@@ -1,6 +1,6 @@
 /** Decides what `wait` does about an open task, without I/O. */
-import type { Oid } from "../../git/types.ts";
-import type { Result } from "../chain/messages.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Result } from "../../queue/chain/messages.ts";
 import { labelOf } from "./naming.ts";
 import { awaitsApproval, isOpen, lastTicket, type Task, tasksBelow, taskState } from "./task.ts";
 

@@ -1,7 +1,7 @@
 /** Where work stands in a stack, and where it belongs after the task below it has changed. */
 import * as z from "zod/mini";
-import type { Oid } from "../../git/types.ts";
-import { oid } from "../chain/message-schemas.ts";
+import type { Oid } from "../../../git/types.ts";
+import { oid } from "../../queue/chain/message-schemas.ts";
 import { type Task, tasksBelow, taskState } from "./task.ts";
 
 /** Where a worktree was. */

@@ -1,10 +1,10 @@
 /** Brings a clone's records up to date with the ledger. The origin wins wherever the two differ. */
-import { numberOf } from "../chain/chain.ts";
-import { findResult, hasResult } from "../chain/early.ts";
-import { nullIfGap } from "../chain/messages.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { readControl } from "../lease/control.ts";
-import { isSameOrigin } from "../storage/same-origin.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { findResult, hasResult } from "../../queue/chain/early.ts";
+import { nullIfGap } from "../../queue/chain/messages.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { readControl } from "../../queue/lease/control.ts";
+import { isSameOrigin } from "../../queue/objects/same-origin.ts";
 import { alternativesIn } from "./alternatives.ts";
 import { noteIncluded, noteOutcome, outcomeOf, taskQueueOf } from "./events.ts";
 import { union } from "./inherit.ts";

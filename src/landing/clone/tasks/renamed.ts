@@ -2,8 +2,8 @@
  * Tasks whose branch was the origin's default one, and is gone. Git does not record a rename, so only the agent can say
  * that such a task belongs on the new default branch.
  */
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
 import type { QueueView } from "./ledger/read.ts";
 import { describeTask, wordsFor } from "./naming.ts";
 import { isCalledOff, isOpen, type Task, type TaskQueue, tasksBelow } from "./task.ts";

@@ -1,10 +1,10 @@
 /** Tells the repair of a reopened task from other work that git has checked out since. */
-import { commitsBetween } from "../../git/history/history.ts";
-import { readReflog } from "../../git/refs/reflog.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { recordedIn } from "../integrate/provenance/headers.ts";
-import { rewrittenCommits } from "../integrate/provenance/reflog.ts";
+import { commitsBetween } from "../../../git/history/history.ts";
+import { readReflog } from "../../../git/refs/reflog.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { recordedIn } from "../../lander/integrate/provenance/headers.ts";
+import { rewrittenCommits } from "../../lander/integrate/provenance/reflog.ts";
 import { holds, orElse } from "./holdings.ts";
 import type { Task } from "./task.ts";
 

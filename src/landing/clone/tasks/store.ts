@@ -7,16 +7,16 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../../errors.ts";
-import { updateRef } from "../../git/refs/ref-update.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { inTurn } from "../../platform/fs/directory-lock.ts";
-import { errnoOf, ioError, replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
-import { makeBelow } from "../../platform/fs/make-below.ts";
-import { isReadOnly } from "../../platform/fs/read-only.ts";
-import { randomBytes } from "../../platform/hash.ts";
-import { noteOwner } from "../storage/owner.ts";
+import { AgentqError } from "../../../errors.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { inTurn } from "../../../platform/fs/directory-lock.ts";
+import { errnoOf, ioError, replaceFileDurable, writingTo } from "../../../platform/fs/durable.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import { randomBytes } from "../../../platform/hash.ts";
+import { noteOwner } from "../../queue/objects/owner.ts";
 import { taskDirectories } from "./directories.ts";
 import { type Task, TASK_NAME, taskSchema, taskState } from "./task.ts";
 import { withLiveWorktree, withWorktreeId } from "./worktree-id.ts";

@@ -9,10 +9,10 @@
  *      └──────── reopened ◀───┘
  */
 import * as z from "zod/mini";
-import { afterSchema, count, oid } from "../chain/message-schemas.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { isSameOrigin } from "../storage/same-origin.ts";
+import { afterSchema, count, oid } from "../../queue/chain/message-schemas.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { isSameOrigin } from "../../queue/objects/same-origin.ts";
 import { alternativesIn, decidingAmong, hasRepair, isBlockedBy } from "./alternatives.ts";
 
 export const TASK_NAME = /^t[1-9]\d{0,14}$/;

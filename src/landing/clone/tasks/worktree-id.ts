@@ -4,8 +4,8 @@
  */
 import fs from "node:fs";
 import { basename, join } from "node:path";
-import { errnoOf, ioError } from "../../platform/fs/durable.ts";
-import { randomBytes } from "../../platform/hash.ts";
+import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
+import { randomBytes } from "../../../platform/hash.ts";
 
 /** The worktree of a task that this clone has only read from the origin. */
 export const ELSEWHERE = "another clone";

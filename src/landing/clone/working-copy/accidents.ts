@@ -1,5 +1,5 @@
 /**
- * Applies the list of secrets/suspects.ts to the working copy, and decides what stays out of a commit. The first line
+ * Applies the list of guard/suspects.ts to the working copy, and decides what stays out of a commit. The first line
  * that applies wins:
  *
  *   named or accepted                          is committed
@@ -15,18 +15,18 @@
  * (*) With settings from before 0.5, only if the guard would refuse it. Otherwise an upgrade would publish credentials.
  */
 import { Buffer } from "node:buffer";
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { ObjectReader } from "../../git/types.ts";
-import { isDenied } from "../../git/worktree/unreadable.ts";
-import { openWorkTree, parentOf } from "../../git/worktree/work-tree.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
-import { secretSettingsIn } from "../checks/secret-settings.ts";
-import { decodeText, readText } from "../secrets/findings.ts";
-import { credentialKind, KEY_FILE_BYTES } from "../../secrets/suspect-paths.ts";
-import { type Change, isGuarded, type Suspect, suspectsIn } from "../secrets/suspects.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { ObjectReader } from "../../../git/types.ts";
+import { isDenied } from "../../../git/worktree/unreadable.ts";
+import { openWorkTree, parentOf } from "../../../git/worktree/work-tree.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
+import { secretSettingsIn } from "../../settings/secret-settings.ts";
+import { decodeText, readText } from "../guard/findings.ts";
+import { credentialKind, KEY_FILE_BYTES } from "../../../secrets/suspect-paths.ts";
+import { type Change, isGuarded, type Suspect, suspectsIn } from "../guard/suspects.ts";
 import { readLeftOut } from "./left-out.ts";
 import { selector } from "./named-paths.ts";
 

@@ -1,14 +1,14 @@
 /** Writes the result of a merge into the working copy, or says what is in the way. */
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, type ErrorCode } from "../../errors.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, type ErrorCode } from "../../../errors.ts";
 import {
   leaveMergeInProgress,
   type LeaveOptions,
   type UnfinishedMerge,
-} from "../../git/merge-state/in-progress.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { pathText } from "../../merge/state.ts";
+} from "../../../git/merge-state/in-progress.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { pathText } from "../../../merge/state.ts";
 
 const refusals = (): Record<string, readonly [code: ErrorCode, hint: string]> => ({
   "uncommitted changes": [

@@ -9,21 +9,21 @@
  *   a file after `git rm --cached`           is tracked again with a warning, unless it is ignored
  *   a likely accident                        gets a warning, and may be left out (see accidents.ts)
  */
-import { spell } from "../../advice/spell.ts";
-import { isAgentqError } from "../../errors.ts";
-import { newEntry } from "../../git/checkout/checkout-plan.ts";
-import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
-import type { IndexFile } from "../../git/index/index-file.ts";
-import { compareEntries } from "../../git/index/index-format.ts";
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { changedLeaves } from "../../git/index/write-tree.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { listPaths, quotePath, shellPath } from "../../git/paths/path-quote.ts";
-import { readReflog } from "../../git/refs/reflog.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { type Staged, type StageOptions, stageWorkTree } from "../../git/worktree/stage.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
+import { spell } from "../../../advice/spell.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { newEntry } from "../../../git/checkout/checkout-plan.ts";
+import { UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
+import type { IndexFile } from "../../../git/index/index-file.ts";
+import { compareEntries } from "../../../git/index/index-format.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { changedLeaves } from "../../../git/index/write-tree.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { listPaths, quotePath, shellPath } from "../../../git/paths/path-quote.ts";
+import { readReflog } from "../../../git/refs/reflog.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { type Staged, type StageOptions, stageWorkTree } from "../../../git/worktree/stage.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
 import { type AccidentOptions, findAccidents } from "./accidents.ts";
 import { readOutputs, readUnignored } from "./left-out.ts";
 import { selector } from "./named-paths.ts";

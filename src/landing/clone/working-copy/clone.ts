@@ -2,29 +2,29 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../../errors.ts";
-import { type GitConfig, openConfig } from "../../git/config/config.ts";
-import { quoteConfig } from "../../git/config/config-file.ts";
-import { enumerate } from "../../git/history/enumerate.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { copyObjectStore } from "../../git/objects/copy-store.ts";
-import { isTreeBomb } from "../../git/objects/tree-bomb.ts";
-import { storePack } from "../../git/pack/pack-store.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import { checkBranchName, isRefName } from "../../git/refs/ref-name.ts";
-import { setSymbolicRef, updateRef } from "../../git/refs/ref-update.ts";
-import { initRepository } from "../../git/repository/init.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import { parseRemoteUrl, redactUrl } from "../../git/transport/remote.ts";
-import { rewriteUrl } from "../../git/transport/url-rewrite.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { isZeroOid, SHA1 } from "../../git/objects/object-format.ts";
-import { absolutePath } from "../../platform/fs/directory.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
+import { AgentqError } from "../../../errors.ts";
+import { type GitConfig, openConfig } from "../../../git/config/config.ts";
+import { quoteConfig } from "../../../git/config/config-file.ts";
+import { enumerate } from "../../../git/history/enumerate.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { copyObjectStore } from "../../../git/objects/copy-store.ts";
+import { isTreeBomb } from "../../../git/objects/tree-bomb.ts";
+import { storePack } from "../../../git/pack/pack-store.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { checkBranchName, isRefName } from "../../../git/refs/ref-name.ts";
+import { setSymbolicRef, updateRef } from "../../../git/refs/ref-update.ts";
+import { initRepository } from "../../../git/repository/init.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import { parseRemoteUrl, redactUrl } from "../../../git/transport/remote.ts";
+import { rewriteUrl } from "../../../git/transport/url-rewrite.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { isZeroOid, SHA1 } from "../../../git/objects/object-format.ts";
+import { absolutePath } from "../../../platform/fs/directory.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
 import { buildInPlace, finishMove, UNFINISHED_CLONE } from "./destination.ts";
 import type { CloneDocument } from "./schemas.ts";
-import { findBoundary } from "../storage/deepen.ts";
+import { findBoundary } from "../../queue/objects/deepen.ts";
 
 export interface CloneOptions {
   /** Must be empty or not exist. Default: the last part of the URL, in the current directory. */
@@ -97,7 +97,7 @@ async function build(path: string, url: string, options: CloneOptions): Promise<
   const settings = { bare: false, branch: "main", config: probeFileSystem(path) + remote };
   const gitDir = initRepository(path, settings);
   let repository = openRepository(path);
-  const { openOrigin } = await import("../../git/transport/origin.ts");
+  const { openOrigin } = await import("../../../git/transport/origin.ts");
   const origin = await openOrigin("origin", {
     config: repository.config,
     base: path,
@@ -261,7 +261,7 @@ async function checkOut(
       `Commit ${commit} repeats its directories too often to be checked out.`,
     );
   }
-  const { checkoutTree } = await import("../../git/checkout/checkout.ts");
+  const { checkoutTree } = await import("../../../git/checkout/checkout.ts");
   const { unfiltered, submodules } = await checkoutTree(repository, tree, signal ? { signal } : {});
   return [
     ...unfiltered.length === 0

@@ -6,21 +6,21 @@
  * No file of the work tree is written. After a kill before HEAD has moved, the same command starts again from the files.
  */
 import { join } from "node:path";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import { isAncestor } from "../../git/history/history.ts";
-import { lockIndex, readIndex } from "../../git/index/index-file.ts";
-import type { IndexEntry } from "../../git/index/index-format.ts";
-import { expandTree } from "../../git/index/tree-leaves.ts";
-import { changedLeaves, writeTree } from "../../git/index/write-tree.ts";
-import { clearMergeState, readMergeMessage } from "../../git/merge-state/merge-state.ts";
-import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/commit.ts";
-import { isRefName } from "../../git/refs/ref-name.ts";
-import { updateRef } from "../../git/refs/ref-update.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { precomposed } from "../../git/worktree/spelling.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import { lockIndex, readIndex } from "../../../git/index/index-file.ts";
+import type { IndexEntry } from "../../../git/index/index-format.ts";
+import { expandTree } from "../../../git/index/tree-leaves.ts";
+import { changedLeaves, writeTree } from "../../../git/index/write-tree.ts";
+import { clearMergeState, readMergeMessage } from "../../../git/merge-state/merge-state.ts";
+import { commitMessage, parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { isRefName } from "../../../git/refs/ref-name.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { precomposed } from "../../../git/worktree/spelling.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { collectChanges } from "./changes.ts";
 import { commitHooks, type Draft, type HookOptions } from "./hooks.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";

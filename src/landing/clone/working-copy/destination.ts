@@ -7,12 +7,12 @@
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { commandName } from "../../advice/command.ts";
-import { AgentqError } from "../../errors.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import { errnoOf, writingTo } from "../../platform/fs/durable.ts";
-import { fsPath } from "../../platform/fs/path-bytes.ts";
-import { temporaryDirectory } from "../../platform/fs/temporary.ts";
+import { commandName } from "../../../advice/command.ts";
+import { AgentqError } from "../../../errors.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import { errnoOf, writingTo } from "../../../platform/fs/durable.ts";
+import { fsPath } from "../../../platform/fs/path-bytes.ts";
+import { temporaryDirectory } from "../../../platform/fs/temporary.ts";
 
 /** The start of the names of unfinished clones. */
 export const UNFINISHED_CLONE = ".agentq-clone-";

@@ -1,8 +1,8 @@
 /** Starts again from the origin's branch, and keeps the old work under a ref. */
-import { isAncestor } from "../../git/history/history.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { headTree } from "../../git/worktree/status.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { headTree } from "../../../git/worktree/status.ts";
 import type { WorkingCopy } from "./state.ts";
 import { readNotes } from "./switch/notes.ts";
 import { backupCommit, type StoredFiles, storeFiles, switchWorktree } from "./switch/switch.ts";

@@ -1,9 +1,9 @@
 /** Compares two versions of a file, and reads no more of them than the answer needs. */
 import { Buffer } from "node:buffer";
-import type { ChunkedBlob } from "../../git/objects/chunked-blob.ts";
-import { diffLines } from "../../merge/text/diff.ts";
-import { classifyLines, splitLines } from "../../merge/text/lines.ts";
-import { expectMuchWork } from "../../platform/jit.ts";
+import type { ChunkedBlob } from "../../../git/objects/chunked-blob.ts";
+import { diffLines } from "../../../merge/text/diff.ts";
+import { classifyLines, splitLines } from "../../../merge/text/lines.ts";
+import { expectMuchWork } from "../../../platform/jit.ts";
 import type { TextDiff } from "./patch.ts";
 
 export type Content = Pick<ChunkedBlob, "size" | "chunks">;

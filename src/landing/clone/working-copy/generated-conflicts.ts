@@ -1,11 +1,11 @@
 /** The versions of a generated file that has a conflict, and what its generator is given to start from. */
-import type { IndexEntry } from "../../git/index/index-format.ts";
-import { isFileMode } from "../../git/objects/tree.ts";
-import type { ObjectDatabase, ObjectReader } from "../../git/types.ts";
-import { type LostEdit, lostEdits } from "../../merge/lost-edits.ts";
-import { mergeTexts } from "../../merge/text/merge3.ts";
-import { looksBinary } from "../../merge/tree/content.ts";
-import { groupBy } from "../../platform/group-by.ts";
+import type { IndexEntry } from "../../../git/index/index-format.ts";
+import { isFileMode } from "../../../git/objects/tree.ts";
+import type { ObjectDatabase, ObjectReader } from "../../../git/types.ts";
+import { type LostEdit, lostEdits } from "../../../merge/lost-edits.ts";
+import { mergeTexts } from "../../../merge/text/merge3.ts";
+import { looksBinary } from "../../../merge/tree/content.ts";
+import { groupBy } from "../../../platform/group-by.ts";
 
 /** A version is undefined if that side lacks the file. */
 export interface GeneratedConflict {

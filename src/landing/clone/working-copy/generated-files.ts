@@ -9,27 +9,27 @@
  * the commit. A marker file tells the next command that this one was killed.
  */
 import { join } from "node:path";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { type IndexFile, readIndex } from "../../git/index/index-file.ts";
-import { compareEntries, type IndexEntry } from "../../git/index/index-format.ts";
-import { expandTree } from "../../git/index/tree-leaves.ts";
-import { writeTree } from "../../git/index/write-tree.ts";
-import { setRegenerating } from "../../git/merge-state/merge-state.ts";
-import { replaceFiles } from "../../git/merge-state/replace-files.ts";
-import { listPaths, shownPath } from "../../git/paths/path-quote.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { stageWorkTree } from "../../git/worktree/stage.ts";
-import { untrackedPaths } from "../../git/worktree/untracked.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import { dropFlag, dropMatcher } from "../../merge/gate/drops.ts";
-import { printable } from "../../merge/gate/report.ts";
-import type { LostEdit } from "../../merge/lost-edits.ts";
-import { pathText } from "../../merge/state.ts";
-import { runCommand } from "../../platform/process/process.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { type IndexFile, readIndex } from "../../../git/index/index-file.ts";
+import { compareEntries, type IndexEntry } from "../../../git/index/index-format.ts";
+import { expandTree } from "../../../git/index/tree-leaves.ts";
+import { writeTree } from "../../../git/index/write-tree.ts";
+import { setRegenerating } from "../../../git/merge-state/merge-state.ts";
+import { replaceFiles } from "../../../git/merge-state/replace-files.ts";
+import { listPaths, shownPath } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { stageWorkTree } from "../../../git/worktree/stage.ts";
+import { untrackedPaths } from "../../../git/worktree/untracked.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import { dropFlag, dropMatcher } from "../../../merge/gate/drops.ts";
+import { printable } from "../../../merge/gate/report.ts";
+import type { LostEdit } from "../../../merge/lost-edits.ts";
+import { pathText } from "../../../merge/state.ts";
+import { runCommand } from "../../../platform/process/process.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
 import {
   editsLostBy,
   type GeneratedConflict,

@@ -1,17 +1,17 @@
 /** Runs the clone's commit hooks as git does: at the top of the work tree, with git's arguments and variables. */
 import fs from "node:fs";
 import { join, resolve } from "node:path";
-import { AgentqError } from "../../errors.ts";
-import { readIndex } from "../../git/index/index-file.ts";
-import type { IndexEntry } from "../../git/index/index-format.ts";
-import { serializeIndex } from "../../git/index/index-write.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { configuredHooks } from "../../git/transport/file/configured-hooks.ts";
-import { hasHookFile } from "../../git/transport/file/hook-files.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
-import { removeFile } from "../../platform/fs/remove-file.ts";
-import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
+import { AgentqError } from "../../../errors.ts";
+import { readIndex } from "../../../git/index/index-file.ts";
+import type { IndexEntry } from "../../../git/index/index-format.ts";
+import { serializeIndex } from "../../../git/index/index-write.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { configuredHooks } from "../../../git/transport/file/configured-hooks.ts";
+import { hasHookFile } from "../../../git/transport/file/hook-files.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
+import { removeFile } from "../../../platform/fs/remove-file.ts";
+import { removeAbandoned, temporaryPath } from "../../../platform/fs/temporary.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
 
 export interface HookOptions {
   readonly signal?: AbortSignal | undefined;
@@ -58,7 +58,7 @@ export function commitHooks(
 
   async function run(name: string, args: readonly string[], index?: string, input = "") {
     for (const command of commandsFor(name)) {
-      const { runCommand } = await import("../../platform/process/process.ts");
+      const { runCommand } = await import("../../../platform/process/process.ts");
       const decoder = new TextDecoder();
       const { exit, killedBy, tail } = await runCommand(
         [command, ...args.map(shellWord)].join(" "),

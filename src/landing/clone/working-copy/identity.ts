@@ -1,11 +1,11 @@
 /** The author, committer and signature of a new commit, from git's variables and configuration. */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { GitConfig } from "../../git/config/config.ts";
-import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
-import { formatIdentity, parseIdentity } from "../../git/objects/identity.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { formatOf } from "../../git/objects/object-format.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { GitConfig } from "../../../git/config/config.ts";
+import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { formatIdentity, parseIdentity } from "../../../git/objects/identity.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { formatOf } from "../../../git/objects/object-format.ts";
 
 type Role = "author" | "committer";
 
@@ -38,7 +38,7 @@ export async function signIfConfigured(
   signal = new AbortController().signal,
 ): Promise<Oid> {
   if (!config.getBoolean("commit.gpgSign")) return oid;
-  const { sign } = await import("../integrate/signer.ts");
+  const { sign } = await import("../../lander/integrate/signer.ts");
   const { data } = objects.read(oid);
   const commit = parseCommit(data, oid);
   const signer = {

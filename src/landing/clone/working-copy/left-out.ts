@@ -8,12 +8,12 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { changedLeaves } from "../../git/index/write-tree.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { untrackedPaths } from "../../git/worktree/untracked.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import { errnoOf, ioError } from "../../platform/fs/durable.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { changedLeaves } from "../../../git/index/write-tree.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { untrackedPaths } from "../../../git/worktree/untracked.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 
 const LEFT_OUT = "AGENTQ_LEFT_OUT";
 const UNIGNORED = "AGENTQ_UNIGNORED";

@@ -1,20 +1,20 @@
 /** Finds the conflicts that are left in a merge. */
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import { mergeBases } from "../../git/history/history.ts";
-import type { IndexEntry } from "../../git/index/index-format.ts";
-import { expandTree, type TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { changedLeaves } from "../../git/index/write-tree.ts";
-import { isRegenerating } from "../../git/merge-state/merge-state.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { asBuffer } from "../../git/objects/oid.ts";
-import { isFileMode } from "../../git/objects/tree.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { leafFiles, repositoryAttributes } from "../../git/worktree/work-tree-settings.ts";
-import { pathText } from "../../merge/state.ts";
-import { groupBy } from "../../platform/group-by.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { mergeBases } from "../../../git/history/history.ts";
+import type { IndexEntry } from "../../../git/index/index-format.ts";
+import { expandTree, type TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { changedLeaves } from "../../../git/index/write-tree.ts";
+import { isRegenerating } from "../../../git/merge-state/merge-state.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { asBuffer } from "../../../git/objects/oid.ts";
+import { isFileMode } from "../../../git/objects/tree.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { leafFiles, repositoryAttributes } from "../../../git/worktree/work-tree-settings.ts";
+import { pathText } from "../../../merge/state.ts";
+import { groupBy } from "../../../platform/group-by.ts";
 
 /**
  * A conflict in a binary or deleted file has no markers, so only an edit shows that somebody has looked at it.

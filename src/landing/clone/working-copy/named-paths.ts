@@ -1,14 +1,14 @@
 /** The paths to which a commit is limited. They are literal: there are no wildcards. */
 import { basename, dirname, join, relative, resolve, sep } from "node:path";
-import { AgentqError } from "../../errors.ts";
-import { newEntry } from "../../git/checkout/checkout-plan.ts";
-import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
-import { compareEntries, type IndexEntry } from "../../git/index/index-format.ts";
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { quotePath } from "../../git/paths/path-quote.ts";
-import { parentOf } from "../../git/worktree/work-tree.ts";
-import { withoutLinks } from "../../platform/fs/directory.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
+import { AgentqError } from "../../../errors.ts";
+import { newEntry } from "../../../git/checkout/checkout-plan.ts";
+import { UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
+import { compareEntries, type IndexEntry } from "../../../git/index/index-format.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { quotePath } from "../../../git/paths/path-quote.ts";
+import { parentOf } from "../../../git/worktree/work-tree.ts";
+import { withoutLinks } from "../../../platform/fs/directory.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
 
 /** A path as the index spells it; "" is the whole clone. @throws `path-not-found` */
 export function pathInClone(workTree: string, path: string): string {

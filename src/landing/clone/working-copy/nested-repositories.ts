@@ -1,16 +1,16 @@
 /** Finds code that no commit can include, because a project generator has run `git init` in its new folder. */
 import fs from "node:fs";
 import { join } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { isGitlinkMode } from "../../git/objects/tree.ts";
-import { shellPath } from "../../git/paths/path-quote.ts";
-import { pathFromBytes } from "../../git/paths/quote.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import { ignoresInFolder, isDeclared } from "../../git/worktree/submodules.ts";
-import { nestedHead, type Tracked, untrackedPaths } from "../../git/worktree/untracked.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
-import { hash } from "../../platform/hash.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { isGitlinkMode } from "../../../git/objects/tree.ts";
+import { shellPath } from "../../../git/paths/path-quote.ts";
+import { pathFromBytes } from "../../../git/paths/quote.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import { ignoresInFolder, isDeclared } from "../../../git/worktree/submodules.ts";
+import { nestedHead, type Tracked, untrackedPaths } from "../../../git/worktree/untracked.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
+import { hash } from "../../../platform/hash.ts";
 import { readAcceptedFolders, readUnignored } from "./left-out.ts";
 
 /** What `--accept` takes to leave the folder out. */

@@ -9,12 +9,12 @@
  */
 import fs from "node:fs";
 import { basename, dirname, join, relative } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { discoverRepository } from "../../git/repository/discovery.ts";
-import { openWorkTree, type WorkTree } from "../../git/worktree/work-tree.ts";
-import { errnoOf } from "../../platform/fs/durable.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
-import { hash } from "../../platform/hash.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { discoverRepository } from "../../../git/repository/discovery.ts";
+import { openWorkTree, type WorkTree } from "../../../git/worktree/work-tree.ts";
+import { errnoOf } from "../../../platform/fs/durable.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
+import { hash } from "../../../platform/hash.ts";
 
 const DIRECTORY = "agentq-outputs";
 /** How much of a file is compared. */

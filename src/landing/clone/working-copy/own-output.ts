@@ -2,10 +2,10 @@
  * Keeps agentq's logs out of commits (see output-records.ts), and the file that this command is still writing to.
  */
 import fs, { type BigIntStats } from "node:fs";
-import { newEntry } from "../../git/checkout/checkout-plan.ts";
-import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
-import type { IndexEntry } from "../../git/index/index-format.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import { newEntry } from "../../../git/checkout/checkout-plan.ts";
+import { UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
+import type { IndexEntry } from "../../../git/index/index-format.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { contentOf, type OutputRecord } from "./output-records.ts";
 
 interface OutputOptions {

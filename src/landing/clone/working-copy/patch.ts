@@ -1,9 +1,9 @@
 /** Formats the change of one file as `git diff` does. */
-import type { LeafChange } from "../../git/index/write-tree.ts";
-import { asBuffer, ZERO_OID } from "../../git/objects/oid.ts";
-import { quotePath } from "../../git/paths/path-quote.ts";
-import type { Change } from "../../merge/text/diff.ts";
-import type { Lines } from "../../merge/text/lines.ts";
+import type { LeafChange } from "../../../git/index/write-tree.ts";
+import { asBuffer, ZERO_OID } from "../../../git/objects/oid.ts";
+import { quotePath } from "../../../git/paths/path-quote.ts";
+import type { Change } from "../../../merge/text/diff.ts";
+import type { Lines } from "../../../merge/text/lines.ts";
 
 const CONTEXT_LINES = 3;
 

@@ -1,20 +1,20 @@
 /** Predicts the conflicts of a landing without touching the working copy. */
-import { parseCommit } from "../../git/objects/commit.ts";
-import { attributeLookup } from "../../git/paths/attributes.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { treeFiles } from "../../git/worktree/work-tree-settings.ts";
-import { mergeSteps } from "../../merge/merge-commits.ts";
-import { overlay } from "../../merge/overlay.ts";
-import { inTurns } from "../../merge/steps.ts";
-import { branchConfigAt } from "../checks/branch-config.ts";
-import { byNameAt } from "../integrate/by-name.ts";
-import { generatorLookup } from "../integrate/generators.ts";
-import { findRewrites, withRewrites } from "../integrate/provenance/landed.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
-import type { Landings } from "../workspace/workspace.ts";
-import type { MergeOptions } from "../../merge/types.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { attributeLookup } from "../../../git/paths/attributes.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { mergeSteps } from "../../../merge/merge-commits.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import { inTurns } from "../../../merge/steps.ts";
+import { branchConfigAt } from "../../settings/branch-config.ts";
+import { byNameAt } from "../../lander/integrate/by-name.ts";
+import { generatorLookup } from "../../lander/integrate/generators.ts";
+import { findRewrites, withRewrites } from "../../lander/integrate/provenance/landed.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
+import type { Landings } from "../../lander/workspace/workspace.ts";
+import type { MergeOptions } from "../../../merge/types.ts";
 
 export interface Preview {
   /** The conflicted paths, as byte strings. */

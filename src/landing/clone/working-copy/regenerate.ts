@@ -1,21 +1,21 @@
 /** Concludes a merge whose conflicts in generated files are resolved by the `regenerate` commands of agentq.json. */
 import { join } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { readIndex } from "../../git/index/index-file.ts";
-import { expandTree } from "../../git/index/tree-leaves.ts";
-import { isRegenerating, readMergeHeads } from "../../git/merge-state/merge-state.ts";
-import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
-import { asBuffer } from "../../git/objects/oid.ts";
-import { isFileMode } from "../../git/objects/tree.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { stageWorkTree } from "../../git/worktree/stage.ts";
-import { uncommittedChanges } from "../../git/worktree/status.ts";
-import { regenerationAdvice } from "../../merge/gate/report.ts";
-import { pathText } from "../../merge/state.ts";
-import { branchConfigAt } from "../checks/branch-config.ts";
-import { generatorLookup } from "../integrate/generators.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { readIndex } from "../../../git/index/index-file.ts";
+import { expandTree } from "../../../git/index/tree-leaves.ts";
+import { isRegenerating, readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import { asBuffer } from "../../../git/objects/oid.ts";
+import { isFileMode } from "../../../git/objects/tree.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { stageWorkTree } from "../../../git/worktree/stage.ts";
+import { uncommittedChanges } from "../../../git/worktree/status.ts";
+import { regenerationAdvice } from "../../../merge/gate/report.ts";
+import { pathText } from "../../../merge/state.ts";
+import { branchConfigAt } from "../../settings/branch-config.ts";
+import { generatorLookup } from "../../lander/integrate/generators.ts";
 import { commit, type CommitOptions, isOnBranch } from "./commit.ts";
 import { conflictsOf } from "./generated-conflicts.ts";
 import {

@@ -3,17 +3,17 @@ import { Buffer } from "node:buffer";
 import { mkdirSync, rmSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { lockIndex, readIndex } from "../../git/index/index-file.ts";
-import { expandTree } from "../../git/index/tree-leaves.ts";
-import { replaceFiles } from "../../git/merge-state/replace-files.ts";
-import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { headTree } from "../../git/worktree/status.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import { repositoryIgnores, workTreeFiles } from "../../git/worktree/work-tree-settings.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
-import { temporaryDirectory } from "../../platform/fs/temporary.ts";
+import { lockIndex, readIndex } from "../../../git/index/index-file.ts";
+import { expandTree } from "../../../git/index/tree-leaves.ts";
+import { replaceFiles } from "../../../git/merge-state/replace-files.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { headTree } from "../../../git/worktree/status.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import { repositoryIgnores, workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
+import { temporaryDirectory } from "../../../platform/fs/temporary.ts";
 
 interface Checkout {
   readonly commit: Oid;

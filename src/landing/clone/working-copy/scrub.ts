@@ -6,30 +6,30 @@
  * No file of the work tree is overwritten. After a kill before HEAD has moved, the same command finishes the job.
  */
 import { join } from "node:path";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import { newEntry } from "../../git/checkout/checkout-plan.ts";
-import { isAncestor } from "../../git/history/history.ts";
-import { UNKNOWN_STAT } from "../../git/index/file-stat.ts";
-import { type IndexFile, lockIndex, readIndex } from "../../git/index/index-file.ts";
-import { compareEntries, type IndexEntry } from "../../git/index/index-format.ts";
-import type { TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { replaceFiles } from "../../git/merge-state/replace-files.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { sparseMatcher } from "../../git/paths/sparse.ts";
-import { updateRef } from "../../git/refs/ref-update.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import { pathText } from "../../merge/state.ts";
-import { type Difference, treePaths } from "../../merge/tree-paths.ts";
-import { SCRUB } from "../integrate/provenance/reflog.ts";
-import { documentOfFinding } from "../secrets/findings.ts";
-import { rewriteWithout } from "../secrets/rewrite.ts";
-import { type Destination, examineUnlanded } from "../submit/unlanded-secrets.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { newEntry } from "../../../git/checkout/checkout-plan.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import { UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
+import { type IndexFile, lockIndex, readIndex } from "../../../git/index/index-file.ts";
+import { compareEntries, type IndexEntry } from "../../../git/index/index-format.ts";
+import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { replaceFiles } from "../../../git/merge-state/replace-files.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { sparseMatcher } from "../../../git/paths/sparse.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import { pathText } from "../../../merge/state.ts";
+import { type Difference, treePaths } from "../../../merge/tree-paths.ts";
+import { SCRUB } from "../../lander/integrate/provenance/reflog.ts";
+import { documentOfFinding } from "../guard/findings.ts";
+import { rewriteWithout } from "../guard/rewrite.ts";
+import { type Destination, examineUnlanded } from "../enqueue/unlanded-secrets.ts";
 import { signIfConfigured } from "./identity.ts";
 import { noteLeftOut, readLeftOut } from "./left-out.ts";
-import type { ScrubDocument } from "../secrets/schemas.ts";
+import type { ScrubDocument } from "../guard/schemas.ts";
 import { openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
 
 /**

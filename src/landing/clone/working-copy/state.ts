@@ -1,17 +1,17 @@
 /** What the working copy commands need to know about a clone before they start. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../../errors.ts";
-import type { LeafChange } from "../../git/index/write-tree.ts";
-import { recoverMerge } from "../../git/merge-state/in-progress-journal.ts";
-import { clearMergeState, readMergeHeads } from "../../git/merge-state/merge-state.ts";
-import { operationInProgress } from "../../git/merge-state/operation.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import { refuseMarkedBare } from "../../git/repository/marked-bare.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { pathText } from "../../merge/state.ts";
-import { isReadOnly } from "../../platform/fs/read-only.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { LeafChange } from "../../../git/index/write-tree.ts";
+import { recoverMerge } from "../../../git/merge-state/in-progress-journal.ts";
+import { clearMergeState, readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import { operationInProgress } from "../../../git/merge-state/operation.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import { refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { pathText } from "../../../merge/state.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { recoverSwitch } from "./switch/journal.ts";
 
 export interface WorkingCopy {

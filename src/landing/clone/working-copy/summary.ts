@@ -1,11 +1,11 @@
 /** The lines of output that name a commit's new and deleted files. */
-import { parseCommit } from "../../git/objects/commit.ts";
-import { isTreeMode } from "../../git/objects/tree.ts";
-import { shownPath } from "../../git/paths/path-quote.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
-import { groupBy } from "../../platform/group-by.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { isTreeMode } from "../../../git/objects/tree.ts";
+import { shownPath } from "../../../git/paths/path-quote.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
+import { groupBy } from "../../../platform/group-by.ts";
 import type { CommitDocument } from "./schemas.ts";
 
 const LISTED = 10;

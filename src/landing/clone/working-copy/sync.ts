@@ -5,23 +5,23 @@
  * work of one that was killed.
  */
 import { join } from "node:path";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import { type CommitReader, isAncestor } from "../../git/history/history.ts";
-import { readIndex } from "../../git/index/index-file.ts";
-import { abortMerge } from "../../git/merge-state/abort.ts";
-import { isRegenerating, mergeTitle } from "../../git/merge-state/merge-state.ts";
-import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
-import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
-import { storeTree } from "../../git/objects/tree-store.ts";
-import { resolveCommit } from "../../git/refs/revision.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { overlay } from "../../merge/overlay.ts";
-import { pathText } from "../../merge/state.ts";
-import { inTurns } from "../../merge/steps.ts";
-import type { Classified } from "../integrate/provenance/survey.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { type CommitReader, isAncestor } from "../../../git/history/history.ts";
+import { readIndex } from "../../../git/index/index-file.ts";
+import { abortMerge } from "../../../git/merge-state/abort.ts";
+import { isRegenerating, mergeTitle } from "../../../git/merge-state/merge-state.ts";
+import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import { storeTree } from "../../../git/objects/tree-store.ts";
+import { resolveCommit } from "../../../git/refs/revision.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import { pathText } from "../../../merge/state.ts";
+import { inTurns } from "../../../merge/steps.ts";
+import type { Classified } from "../../lander/integrate/provenance/survey.ts";
 import { applyMerge } from "./apply-merge.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
 import { finishRebuild, isRebuilding } from "./rebuild/conflict.ts";
@@ -34,7 +34,7 @@ import {
   type SurveyedClone,
   type UpstreamOptions,
 } from "./upstream.ts";
-import { readMergeHeads } from "../../git/merge-state/merge-state.ts";
+import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 
 export interface SyncOptions extends UpstreamOptions, RegenerateOptions {
   /** Save all commits and edits under a ref, then start again from the branch's tip. */
@@ -183,8 +183,8 @@ async function unlandedIn(
   found: SurveyedClone | null,
 ): Promise<Pick<SyncDocument, "unlanded" | "setAside">> {
   if (found === null) return { unlanded: [] };
-  const { parentsOf, summaryOf } = await import("../integrate/provenance/commits.ts");
-  const { newCommits } = await import("../integrate/provenance/landed.ts");
+  const { parentsOf, summaryOf } = await import("../../lander/integrate/provenance/commits.ts");
+  const { newCommits } = await import("../../lander/integrate/provenance/landed.ts");
   const { history, provenance: { tip } } = found;
   const unlanded = newCommits(history, tip, repository.head().oid!).reverse()
     .filter((commit) => parentsOf(history, commit).length < 2)
@@ -296,9 +296,9 @@ async function integrate(repository: Repository, target: Target): Promise<Result
     };
   }
 
-  const { mergeSteps } = await import("../../merge/merge-commits.ts");
-  const { repositoryMergeOptions } = await import("../../merge/repository-options.ts");
-  const { byNameAt, describeByName } = await import("../integrate/by-name.ts");
+  const { mergeSteps } = await import("../../../merge/merge-commits.ts");
+  const { repositoryMergeOptions } = await import("../../../merge/repository-options.ts");
+  const { byNameAt, describeByName } = await import("../../lander/integrate/by-name.ts");
   const scratch = overlay(history);
   const byName = new Set<string>();
   const steps = mergeSteps(scratch, head, tip, {

@@ -1,21 +1,21 @@
 /** Merges a task with the candidate of another ticket that has not landed. */
-import { type CommitReader, mergeBases } from "../../git/history/history.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { mergeSteps } from "../../merge/merge-commits.ts";
-import { type Overlay, overlay } from "../../merge/overlay.ts";
-import { inTurns, type Steps } from "../../merge/steps.ts";
-import type { MergeResult } from "../../merge/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { landingsOf } from "../chain/early.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import { mergeOptionsAt } from "../integrate/provenance/commits.ts";
-import { findRewrites, withRewrites } from "../integrate/provenance/landed.ts";
-import { createWorkingObjects, type WorkingObjects } from "../storage/working-objects.ts";
+import { type CommitReader, mergeBases } from "../../../git/history/history.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { mergeSteps } from "../../../merge/merge-commits.ts";
+import { type Overlay, overlay } from "../../../merge/overlay.ts";
+import { inTurns, type Steps } from "../../../merge/steps.ts";
+import type { MergeResult } from "../../../merge/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { landingsOf } from "../../queue/chain/early.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import { mergeOptionsAt } from "../../lander/integrate/provenance/commits.ts";
+import { findRewrites, withRewrites } from "../../lander/integrate/provenance/landed.ts";
+import { createWorkingObjects, type WorkingObjects } from "../../queue/objects/working-objects.ts";
 import { holds } from "../tasks/holdings.ts";
 import { lastTicket, type Task } from "../tasks/task.ts";
-import { nameOfTicket } from "../chain/task-names.ts";
+import { nameOfTicket } from "../../queue/chain/task-names.ts";
 
 export interface TicketMerge {
   readonly merge: MergeResult;

@@ -1,12 +1,12 @@
 /** Keeps `origin/<branch>` up to date, as `git fetch` and `git push` do. */
-import { isAgentqError } from "../../errors.ts";
-import type { GitConfig } from "../../git/config/config.ts";
-import { isAncestor } from "../../git/history/history.ts";
-import { isRefName } from "../../git/refs/ref-name.ts";
-import { updateRef } from "../../git/refs/ref-update.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { readPastLag } from "../../git/transport/stale-reads.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { GitConfig } from "../../../git/config/config.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import { isRefName } from "../../../git/refs/ref-name.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { readPastLag } from "../../../git/transport/stale-reads.ts";
 
 export interface TrackingOptions {
   /** The name of the remote. A URL has no tracking refs. */

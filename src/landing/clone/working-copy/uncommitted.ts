@@ -4,22 +4,22 @@
  * nested repository without a remote. It writes nothing.
  */
 import { join } from "node:path";
-import { isAgentqError } from "../../errors.ts";
-import { readIndex } from "../../git/index/index-file.ts";
-import { expandTree, type TreeLeaf } from "../../git/index/tree-leaves.ts";
-import { changedLeaves } from "../../git/index/write-tree.ts";
-import { readMergeHeads } from "../../git/merge-state/merge-state.ts";
-import { isGitlinkMode } from "../../git/objects/tree.ts";
-import { quotePath, shellPath } from "../../git/paths/path-quote.ts";
-import { pathFromBytes } from "../../git/paths/quote.ts";
-import { refuseMarkedBare } from "../../git/repository/marked-bare.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import { headTree } from "../../git/worktree/status.ts";
-import { filesInFolder, ignoreSetting, ignoresInFolder } from "../../git/worktree/submodules.ts";
-import { nestedHead } from "../../git/worktree/untracked.ts";
-import { openWorkTree } from "../../git/worktree/work-tree.ts";
-import { requirementOfClone } from "../checks/read-requirement.ts";
-import { isEnabled } from "../checks/requires.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { readIndex } from "../../../git/index/index-file.ts";
+import { expandTree, type TreeLeaf } from "../../../git/index/tree-leaves.ts";
+import { changedLeaves } from "../../../git/index/write-tree.ts";
+import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import { isGitlinkMode } from "../../../git/objects/tree.ts";
+import { quotePath, shellPath } from "../../../git/paths/path-quote.ts";
+import { pathFromBytes } from "../../../git/paths/quote.ts";
+import { refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import { headTree } from "../../../git/worktree/status.ts";
+import { filesInFolder, ignoreSetting, ignoresInFolder } from "../../../git/worktree/submodules.ts";
+import { nestedHead } from "../../../git/worktree/untracked.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import { requirementOfClone } from "../../settings/read-requirement.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { collectChanges } from "./changes.ts";
 import { selector } from "./named-paths.ts";
 import { moveHistoryCommand, unpublishedRepositories } from "./nested-repositories.ts";

@@ -1,10 +1,10 @@
 /** Derives the address of a host's API from the remote and git's configuration, never from a committed file. */
 import { join } from "node:path";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { ConnectOptions } from "../../git/transport/http/connect.ts";
-import { parseRemoteUrl, type RemoteLocation } from "../../git/transport/remote.ts";
-import { hostName, readSshConfig } from "../../git/transport/ssh/client-config.ts";
-import { urlDecoded } from "../../git/transport/url-decode.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { ConnectOptions } from "../../../git/transport/http/connect.ts";
+import { parseRemoteUrl, type RemoteLocation } from "../../../git/transport/remote.ts";
+import { hostName, readSshConfig } from "../../../git/transport/ssh/client-config.ts";
+import { urlDecoded } from "../../../git/transport/url-decode.ts";
 import type { HostKind } from "./host.ts";
 
 export interface Address {

@@ -1,7 +1,7 @@
 /** Applies the host's rules to tickets, and chooses how each ticket's pull request becomes "merged". */
-import { type Advice, advice, reportOf } from "../../advice/text.ts";
-import { command } from "../../advice/command.ts";
-import type { TicketEntry } from "../chain/chain.ts";
+import { type Advice, advice, reportOf } from "../../../advice/text.ts";
+import { command } from "../../../advice/command.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { hasLabel, oneLine, type PullRequest, takesOnlyApproved } from "./host.ts";
 import { readHeads } from "./stage-refs.ts";

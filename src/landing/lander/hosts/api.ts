@@ -1,10 +1,10 @@
 /** Calls a host's REST API: validates replies, reads all pages, revalidates with ETags and waits for rate limits. */
 import * as z from "zod/mini";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { retryTransient } from "../../git/transport/protocol/again.ts";
-import { type RateLimiter, rateLimitHint } from "../../git/transport/protocol/rate-limit.ts";
-import { classifyAnswer } from "../../git/transport/protocol/temporary.ts";
-import { withoutSecrets } from "../../secrets/redactor.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { retryTransient } from "../../../git/transport/protocol/again.ts";
+import { type RateLimiter, rateLimitHint } from "../../../git/transport/protocol/rate-limit.ts";
+import { classifyAnswer } from "../../../git/transport/protocol/temporary.ts";
+import { withoutSecrets } from "../../../secrets/redactor.ts";
 import { HOST_NAMES, type HostKind, oneLine, PERMISSIONS } from "./host.ts";
 import type { Reply, Request, Wire } from "./wire.ts";
 

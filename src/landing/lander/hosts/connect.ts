@@ -1,11 +1,11 @@
 /** Connects to the API of the host behind a remote. */
 import process from "node:process";
 import * as z from "zod/mini";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { type GitConfig, openConfig } from "../../git/config/config.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { createRateLimiter } from "../../git/transport/protocol/rate-limit.ts";
-import { resolveRemote } from "../../git/transport/remote.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { type GitConfig, openConfig } from "../../../git/config/config.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { createRateLimiter } from "../../../git/transport/protocol/rate-limit.ts";
+import { resolveRemote } from "../../../git/transport/remote.ts";
 import { type Address, addressOf, addressSetting, apiUrls, knownKind } from "./address.ts";
 import { createApi } from "./api.ts";
 import { giteaHost } from "./gitea.ts";

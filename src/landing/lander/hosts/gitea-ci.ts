@@ -1,6 +1,6 @@
 /** Reads Gitea's commit statuses. Gitea Actions reports each job as a status named `WORKFLOW / JOB (EVENT)`. */
 import * as z from "zod/mini";
-import { count } from "../chain/message-schemas.ts";
+import { count } from "../../queue/chain/message-schemas.ts";
 import { type Api, mapped, nullOn, time } from "./api.ts";
 import type { HostCi, JobReport, WorkflowRun } from "./host.ts";
 

@@ -1,6 +1,6 @@
 /** The client of Gitea's API. It needs write access and the `write:repository` scope, and `write:issue` to comment. */
 import * as z from "zod/mini";
-import { count, oid } from "../chain/message-schemas.ts";
+import { count, oid } from "../../queue/chain/message-schemas.ts";
 import { type Api, hasStatus, mapped, nullOn, protection, time } from "./api.ts";
 import { giteaCi } from "./gitea-ci.ts";
 import { type Host, moreApprovals, newestBy, type PullRequest } from "./host.ts";

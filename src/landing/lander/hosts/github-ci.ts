@@ -3,8 +3,8 @@
  * is also a check run, so one request lists them all. A token that cannot read checks asks each run for its jobs.
  */
 import * as z from "zod/mini";
-import type { Oid } from "../../git/types.ts";
-import { count } from "../chain/message-schemas.ts";
+import type { Oid } from "../../../git/types.ts";
+import { count } from "../../queue/chain/message-schemas.ts";
 import { type Api, hasStatus, mapped, nullOn, time } from "./api.ts";
 import { type HostCi, type JobReport, LANDER_WORKFLOW, newestBy } from "./host.ts";
 

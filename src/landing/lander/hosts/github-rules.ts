@@ -3,8 +3,8 @@
  * review rules only to administrators, and does not say whether reviews satisfy the rules.
  */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import { count } from "../chain/message-schemas.ts";
+import { AgentqError } from "../../../errors.ts";
+import { count } from "../../queue/chain/message-schemas.ts";
 import { type Api, hasStatus, nullOn } from "./api.ts";
 import { type Host, moreApprovals, oneLine, PERMISSIONS } from "./host.ts";
 

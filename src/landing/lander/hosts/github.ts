@@ -1,6 +1,6 @@
 /** The client of GitHub's API, which GitHub Enterprise Server shares. */
 import * as z from "zod/mini";
-import { count, oid } from "../chain/message-schemas.ts";
+import { count, oid } from "../../queue/chain/message-schemas.ts";
 import { type Api, mapped, nullOn, protection, time } from "./api.ts";
 import { githubCi } from "./github-ci.ts";
 import { githubRules } from "./github-rules.ts";

@@ -1,7 +1,7 @@
 /** Reads GitLab's pipelines. The check named `pipeline` is the whole pipeline, and other names are jobs. */
 import * as z from "zod/mini";
-import type { Oid } from "../../git/types.ts";
-import { count, oid } from "../chain/message-schemas.ts";
+import type { Oid } from "../../../git/types.ts";
+import { count, oid } from "../../queue/chain/message-schemas.ts";
 import { type Api, nullOn, time } from "./api.ts";
 import { type HostCi, type JobReport, newestBy, type WorkflowRun } from "./host.ts";
 

@@ -1,6 +1,6 @@
 /** The client of GitLab's API. */
 import * as z from "zod/mini";
-import { count, oid } from "../chain/message-schemas.ts";
+import { count, oid } from "../../queue/chain/message-schemas.ts";
 import { type Api, hasStatus, mapped, nullOn, protection, time } from "./api.ts";
 import { gitlabCi, PIPELINE } from "./gitlab-ci.ts";
 import { type Host, moreApprovals, oneLine, type PullRequest } from "./host.ts";

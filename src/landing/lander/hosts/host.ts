@@ -7,8 +7,8 @@
  *   connect.ts         finds the API from the remote (address.ts) and picks a client
  *   github.ts, gitlab.ts, gitea.ts   implement {@link Host} over api.ts, with their CI in *-ci.ts
  */
-import { commandName } from "../../advice/command.ts";
-import type { Oid } from "../../git/types.ts";
+import { commandName } from "../../../advice/command.ts";
+import type { Oid } from "../../../git/types.ts";
 
 export const HOST_NAMES = { github: "GitHub", gitlab: "GitLab", gitea: "Gitea" } as const;
 export type HostKind = keyof typeof HOST_NAMES;

@@ -1,6 +1,6 @@
 /** Implements the lander's {@link HostedBranch} on a host's API. */
-import { isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { HostedBranch } from "../workspace/hosted.ts";
 import { createAdmission } from "./admission.ts";
 import type { BranchRules } from "./host.ts";

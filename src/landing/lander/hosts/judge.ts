@@ -5,7 +5,7 @@
  *            │                              ├── something is still running ───▶ pending
  *            └── failed or pending          └── no ───────────────────────────▶ failed, with the host's reason
  */
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import { withOpenFailures } from "./expected/allowed-failures.ts";
 import { expectationOf } from "./expected/expectation.ts";
 import { type CiFiles, readCiFiles } from "./expected/files.ts";

@@ -1,18 +1,18 @@
 /** Signs API requests with AGENTQ_TOKEN, the token of the host's own tool, or git's credential for the remote. */
 import { Buffer } from "node:buffer";
-import { AgentqError } from "../../errors.ts";
-import { authorization, type Credential } from "../../git/transport/http/authorization.ts";
-import type { ConnectOptions } from "../../git/transport/http/connect.ts";
+import { AgentqError } from "../../../errors.ts";
+import { authorization, type Credential } from "../../../git/transport/http/authorization.ts";
+import type { ConnectOptions } from "../../../git/transport/http/connect.ts";
 import {
   type FoundCredential,
   givenCredentials,
   OWN_TOKEN,
   storedCredentials,
-} from "../../git/transport/http/credentials.ts";
-import { hostTokens } from "../../git/transport/http/host-tokens.ts";
-import { rereadSettings } from "../../git/transport/http/reread.ts";
-import { noteSent } from "../../git/transport/redaction.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
+} from "../../../git/transport/http/credentials.ts";
+import { hostTokens } from "../../../git/transport/http/host-tokens.ts";
+import { rereadSettings } from "../../../git/transport/http/reread.ts";
+import { noteSent } from "../../../git/transport/redaction.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
 import { HOST_NAMES, type HostKind, PERMISSIONS } from "./host.ts";
 import { configuredHeaders, type Wire } from "./wire.ts";
 

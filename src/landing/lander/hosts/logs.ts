@@ -1,10 +1,10 @@
 /** Fetches the logs of a commit's jobs, as plain text without secrets. */
 import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
-import { isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { foldRepeats } from "../runs/excerpt.ts";
-import { withoutSecrets } from "../../secrets/redactor.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { foldRepeats } from "../../checks/runs/excerpt.ts";
+import { withoutSecrets } from "../../../secrets/redactor.ts";
 import type { JobReport } from "./host.ts";
 import type { Target } from "./target.ts";
 import { isCi, labelOf } from "./verdict.ts";

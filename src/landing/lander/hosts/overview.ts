@@ -1,5 +1,5 @@
 /** Lists the staged commits with their jobs, for people. It changes nothing. */
-import type { Queue } from "../chain/snapshot.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
 import { type Host, oneLine } from "./host.ts";
 import { readStageRefs } from "./stage-refs.ts";
 import { pullOf } from "./staging.ts";

@@ -2,10 +2,10 @@
  * Asks the host to fast-forward the branch to an announced commit. The branch decides the outcome, not the
  * host's response, which may be lost or may concern an earlier holder's request.
  */
-import { advice, hintOf } from "../../advice/text.ts";
-import { command } from "../../advice/command.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { advice, hintOf } from "../../../advice/text.ts";
+import { command } from "../../../advice/command.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { Publisher, PublishOutcome, Staging } from "../workspace/hosted.ts";
 import { whyUnusable } from "./admission.ts";
 import { type BranchRules, type Declined, HOST_NAMES, type PullRequest } from "./host.ts";

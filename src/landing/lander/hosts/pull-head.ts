@@ -1,8 +1,8 @@
 /** Finds the commit that `submit --pr` queues. */
-import { AgentqError } from "../../errors.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import type { Queue } from "../chain/snapshot.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
 import { whyUnusable } from "./admission.ts";
 import { type Caller, connectHost } from "./connect.ts";
 import { oneLine } from "./host.ts";

@@ -1,6 +1,6 @@
 /** The check provider whose runs are staged commits. It paces its own requests. */
-import { isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { HostedBranch, HostedRun, HostedStatus } from "../workspace/hosted.ts";
 import type { Admission } from "./admission.ts";
 import { hasStatus } from "./api.ts";
@@ -9,7 +9,7 @@ import { createJudge, type Judgement, type Subject } from "./judge.ts";
 import { readStageRefs, type Rerun, rerunRef, type StageRef } from "./stage-refs.ts";
 import { isStagingPull, pullOf, stage, type Staged, stageInPlace, unstage } from "./staging.ts";
 import { moveRefs, pauseAfter, type Target } from "./target.ts";
-import { breaksHostRule } from "../chain/host-rules.ts";
+import { breaksHostRule } from "../../queue/chain/host-rules.ts";
 
 /** How often the refs are read for runs that other processes started or cancelled. */
 const LIST_MS = 10_000;

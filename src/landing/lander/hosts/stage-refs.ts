@@ -5,10 +5,10 @@
  *   NAMESPACE/BRANCH/pr/N/CANDIDATE-MILLIS   the commit that replaced CANDIDATE on the branch of pull request N
  *   NAMESPACE/BRANCH/rerun/FAILED-MILLIS     a staged commit whose jobs were run again, once for each time
  */
-import type { Oid } from "../../git/types.ts";
-import { OID_PATTERN } from "../../git/objects/object-format.ts";
-import type { QueueNames } from "../chain/names.ts";
-import type { Queue } from "../chain/snapshot.ts";
+import type { Oid } from "../../../git/types.ts";
+import { OID_PATTERN } from "../../../git/objects/object-format.ts";
+import type { QueueNames } from "../../queue/chain/names.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
 import type { PullRequest } from "./host.ts";
 
 const STAGE_NAME = new RegExp(String.raw`^(\d{1,15})/(${OID_PATTERN})-(\d{1,15})$`);

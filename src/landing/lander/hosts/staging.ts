@@ -5,9 +5,9 @@
  *   staged     push a staging branch ─▶ open a pull request ─▶ … ─▶ close it ─▶ delete the branch
  *   in place   push to the ticket's own pull request, with a marker ─▶ … ─▶ restore its head, delete the marker
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { ObjectReader, Oid, RefUpdate } from "../../git/types.ts";
-import { formatOf } from "../../git/objects/object-format.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { ObjectReader, Oid, RefUpdate } from "../../../git/types.ts";
+import { formatOf } from "../../../git/objects/object-format.ts";
 import { withoutSkipMarkers } from "../integrate/skip-ci.ts";
 import type { Staging } from "../workspace/hosted.ts";
 import { hasStatus } from "./api.ts";

@@ -1,11 +1,11 @@
 /** The hosted branch that tickets land on, as the parts of hosted-branch.ts share it. */
-import { AgentqError } from "../../errors.ts";
-import type { ObjectReader, Oid, RefUpdate } from "../../git/types.ts";
-import type { Clock } from "../../platform/clock.ts";
-import { withCommits } from "../chain/chain-commit.ts";
-import { pushRefused } from "../chain/push.ts";
-import type { Queue } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { ObjectReader, Oid, RefUpdate } from "../../../git/types.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import { withCommits } from "../../queue/chain/chain-commit.ts";
+import { pushRefused } from "../../queue/chain/push.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import type { BranchRules, Host } from "./host.ts";
 

@@ -1,6 +1,6 @@
 /** Turns the reports of a commit's jobs into a verdict. */
 import { Buffer } from "node:buffer";
-import { compileWildmatch } from "../../git/paths/wildmatch.ts";
+import { compileWildmatch } from "../../../git/paths/wildmatch.ts";
 import type { HostedStatus } from "../workspace/hosted.ts";
 import {
   ANY_CI,

@@ -1,13 +1,13 @@
 /** Exchanges JSON with a host, under git's proxy, TLS and header settings for the remote. It follows no redirect. */
 import { Buffer } from "node:buffer";
-import { AgentqError } from "../../errors.ts";
-import type { GitConfig } from "../../git/config/config.ts";
-import { createHttpClient } from "../../git/transport/http/client.ts";
-import { type ConnectOptions, connector } from "../../git/transport/http/connect.ts";
-import { extraHeaders } from "../../git/transport/http/extra-headers.ts";
-import type { HttpRequest } from "../../git/transport/http/send.ts";
-import { httpSettings } from "../../git/transport/http/settings.ts";
-import { AGENT } from "../../git/transport/protocol/agent.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { GitConfig } from "../../../git/config/config.ts";
+import { createHttpClient } from "../../../git/transport/http/client.ts";
+import { type ConnectOptions, connector } from "../../../git/transport/http/connect.ts";
+import { extraHeaders } from "../../../git/transport/http/extra-headers.ts";
+import type { HttpRequest } from "../../../git/transport/http/send.ts";
+import { httpSettings } from "../../../git/transport/http/settings.ts";
+import { AGENT } from "../../../git/transport/protocol/agent.ts";
 
 const MAX_REPLY_BYTES = 16 * 1024 * 1024;
 const MAX_LOG_BYTES = 4 * 1024 * 1024;

@@ -1,23 +1,23 @@
 /** Applies the settings `mergeByName` and `keepBoth`. Landers, `sync` and the gate all merge with this hook, so that they agree. */
-import { isAgentqError } from "../../errors.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { isRegular } from "../../merge/entry.ts";
-import { isChangelog } from "../../merge/names/changelog.ts";
-import { hasNamedUnits } from "../../merge/names/markdown.ts";
-import { byNameResolver, MAX_BYTES, orderedLike } from "../../merge/names/merge-by-name.ts";
-import { isProse } from "../../merge/names/nesting.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
-import type { ConflictResolver } from "../../merge/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { isRegular } from "../../../merge/entry.ts";
+import { isChangelog } from "../../../merge/names/changelog.ts";
+import { hasNamedUnits } from "../../../merge/names/markdown.ts";
+import { byNameResolver, MAX_BYTES, orderedLike } from "../../../merge/names/merge-by-name.ts";
+import { isProse } from "../../../merge/names/nesting.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import type { ConflictResolver } from "../../../merge/types.ts";
 import {
   type BranchConfig,
   branchConfigAt,
   CONFIG_FILE,
   DEFAULT_CONFIG,
-} from "../checks/branch-config.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
-import { isEnabled } from "../checks/requires.ts";
+} from "../../settings/branch-config.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { generatorLookup } from "./generators.ts";
 
 /**

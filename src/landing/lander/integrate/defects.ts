@@ -1,7 +1,7 @@
 /** Keeps an unexpected error with one ticket from stopping the queue. Every lander would meet it again. */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { VERSION } from "../../platform/version.ts";
-import { REASONS } from "../chain/reasons.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { VERSION } from "../../../platform/version.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
 import type { Refusal } from "./types.ts";
 
 const MAX_MESSAGE = 2000;

@@ -1,11 +1,11 @@
 /** Describes the work of other tickets that a candidate holds, and refuses a ticket that would land it unasked. */
-import { isAgentqError } from "../../errors.ts";
-import { commitInfo, type CommitReader, isAncestor } from "../../git/history/history.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
-import type { Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { isEnabled, type Requirement } from "../checks/requires.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { commitInfo, type CommitReader, isAncestor } from "../../../git/history/history.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { isEnabled, type Requirement } from "../../settings/requires.ts";
 import {
   changedPaths,
   hasCommit,
@@ -14,11 +14,11 @@ import {
   summaryOf,
 } from "./provenance/commits.ts";
 import type { Landings, Refusal } from "./types.ts";
-import { command } from "../../advice/command.ts";
-import { type Advice, advice, joinAdvice, type Part, reportOf } from "../../advice/text.ts";
-import { mergeCommits } from "../../merge/merge-commits.ts";
-import { overlay } from "../../merge/overlay.ts";
-import type { After } from "../chain/message-schemas.ts";
+import { command } from "../../../advice/command.ts";
+import { type Advice, advice, joinAdvice, type Part, reportOf } from "../../../advice/text.ts";
+import { mergeCommits } from "../../../merge/merge-commits.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import type { After } from "../../queue/chain/message-schemas.ts";
 
 export interface Work {
   /** Null for a submission that was dropped from the outbox. */

@@ -7,21 +7,21 @@
  * Every method starts with the same gated merge and ends with its tree. The methods differ only in
  * the commits that lead to that tree.
  */
-import { advice, joinAdvice, type Part, reportOf } from "../../advice/text.ts";
-import { command } from "../../advice/command.ts";
-import { enumerate } from "../../git/history/enumerate.ts";
-import { isAncestor } from "../../git/history/history.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { inTurns, type Steps } from "../../merge/steps.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
-import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
+import { advice, joinAdvice, type Part, reportOf } from "../../../advice/text.ts";
+import { command } from "../../../advice/command.ts";
+import { enumerate } from "../../../git/history/enumerate.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { inTurns, type Steps } from "../../../merge/steps.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { type BranchConfig, branchConfigAt } from "../../settings/branch-config.ts";
+import { inFront, type WorkingObjects } from "../../queue/objects/working-objects.ts";
 import { refusingOnDefect } from "./defects.ts";
 import type { Integrator, Landings, ReadyMerge, Refusal } from "./types.ts";
-import { isEnabled } from "../checks/requires.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { refuseCancelledWork, refuseUnlandedWork, withoutAwaited } from "./earlier-work.ts";
 import { keepsHead } from "./keep-head.ts";
 import { landingMerge } from "./landing-merge.ts";

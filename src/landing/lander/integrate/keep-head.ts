@@ -1,9 +1,9 @@
 /** Decides whether a pull request lands with the head that was reviewed. Rewriting a head can dismiss its approval. */
-import { parseCommit } from "../../git/objects/commit.ts";
-import { parseIdentity } from "../../git/objects/identity.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { parseIdentity } from "../../../git/objects/identity.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
 import type { ReadyMerge } from "./types.ts";
 
 /**

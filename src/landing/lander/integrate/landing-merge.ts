@@ -1,33 +1,33 @@
 /** Merges a ticket's candidate with the tip of the branch, and refuses what must not be published. */
-import { type Advice, advice, reportOf } from "../../advice/text.ts";
-import { command } from "../../advice/command.ts";
-import { isAgentqError } from "../../errors.ts";
-import { commitInfo, commitsBetween, mergeBases } from "../../git/history/history.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { isTreeBomb, MAX_REPEATED_PATHS, type TreeChange } from "../../git/objects/tree-bomb.ts";
-import { findUnsafePath, type UnsafePath } from "../../git/objects/unsafe-tree.ts";
-import { attributeLookup } from "../../git/paths/attributes.ts";
-import { quotePath, shownPath } from "../../git/paths/path-quote.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { treeFiles } from "../../git/worktree/work-tree-settings.ts";
-import { gateSteps, LANDING_LABELS } from "../../merge/gate.ts";
-import { limitWarnings } from "../../merge/gate/report.ts";
-import type { RecordedLanding } from "../../merge/gate/undone.ts";
-import { mergeSteps } from "../../merge/merge-commits.ts";
-import { overlay } from "../../merge/overlay.ts";
-import { pathText } from "../../merge/state.ts";
-import type { Steps } from "../../merge/steps.ts";
-import type { MergeOptions } from "../../merge/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
+import { type Advice, advice, reportOf } from "../../../advice/text.ts";
+import { command } from "../../../advice/command.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { commitInfo, commitsBetween, mergeBases } from "../../../git/history/history.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { isTreeBomb, MAX_REPEATED_PATHS, type TreeChange } from "../../../git/objects/tree-bomb.ts";
+import { findUnsafePath, type UnsafePath } from "../../../git/objects/unsafe-tree.ts";
+import { attributeLookup } from "../../../git/paths/attributes.ts";
+import { quotePath, shownPath } from "../../../git/paths/path-quote.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { gateSteps, LANDING_LABELS } from "../../../merge/gate.ts";
+import { limitWarnings } from "../../../merge/gate/report.ts";
+import type { RecordedLanding } from "../../../merge/gate/undone.ts";
+import { mergeSteps } from "../../../merge/merge-commits.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import { pathText } from "../../../merge/state.ts";
+import type { Steps } from "../../../merge/steps.ts";
+import type { MergeOptions } from "../../../merge/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
 import {
   branchConfigAt,
   branchConfigEntry,
   configProblem,
   readBranchConfig,
-} from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { inFront, type WorkingObjects } from "../storage/working-objects.ts";
+} from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { inFront, type WorkingObjects } from "../../queue/objects/working-objects.ts";
 import type { ReadyMerge, Refusal } from "./types.ts";
 import { byNameAt, describeByName } from "./by-name.ts";
 import { generatorLookup } from "./generators.ts";

@@ -9,15 +9,15 @@
  * - Its subject is the ticket's title. See title.ts.
  * - Its trailers name the ticket, the candidate, what the ticket drops and accepts, and who approved it.
  */
-import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/commit.ts";
-import { formatIdentity } from "../../git/objects/identity.ts";
-import { hashObject } from "../../git/objects/oid.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { formatOf, OID_PATTERN } from "../../git/objects/object-format.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { NewCommit } from "../chain/chain-commit.ts";
-import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
+import { commitMessage, parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { formatIdentity } from "../../../git/objects/identity.ts";
+import { hashObject } from "../../../git/objects/oid.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { formatOf, OID_PATTERN } from "../../../git/objects/object-format.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { NewCommit } from "../../queue/chain/chain-commit.ts";
+import { type BranchConfig, branchConfigAt } from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
 
 const CANDIDATE_TRAILER = new RegExp(`^Agentq-Candidate: (${OID_PATTERN})$`, "gm");
 

@@ -1,8 +1,8 @@
 /** The authors and messages of squashed and rebased commits. They are always written in UTF-8. */
 import { Buffer, isUtf8 } from "node:buffer";
-import { type Commit, commitMessage } from "../../git/objects/commit.ts";
-import { parseIdentity } from "../../git/objects/identity.ts";
-import type { TicketEntry } from "../chain/chain.ts";
+import { type Commit, commitMessage } from "../../../git/objects/commit.ts";
+import { parseIdentity } from "../../../git/objects/identity.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
 import { landingSubject, ticketTrailers } from "./merge-commit.ts";
 
 export interface Authored {

@@ -1,10 +1,10 @@
 /** Finds out whether a tree has a change. It reads three trees and no history, so every kind of clone gets the same answer. */
-import { asBuffer } from "../../git/objects/oid.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { isRegular } from "../../merge/entry.ts";
-import { mergeTrees } from "../../merge/merge-trees.ts";
-import { type Overlay, overlay } from "../../merge/overlay.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
+import { asBuffer } from "../../../git/objects/oid.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { isRegular } from "../../../merge/entry.ts";
+import { mergeTrees } from "../../../merge/merge-trees.ts";
+import { type Overlay, overlay } from "../../../merge/overlay.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
 
 export interface Presence {
   /**

@@ -1,15 +1,15 @@
 /** Reads the landings that rule 5 of the gate protects. */
-import { isAgentqError } from "../../errors.ts";
-import { commitInfo, type CommitReader, mergeBases } from "../../git/history/history.ts";
-import { createBoundedCache } from "../../git/objects/bounded-cache.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import type { Oid } from "../../git/types.ts";
-import { sameVersion } from "../../merge/entry.ts";
-import { RECENT_LANDINGS, type RecordedLanding } from "../../merge/gate/undone.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
-import type { Landing } from "../chain/landings.ts";
-import { isBehindGap } from "../chain/messages.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { commitInfo, type CommitReader, mergeBases } from "../../../git/history/history.ts";
+import { createBoundedCache } from "../../../git/objects/bounded-cache.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import type { Oid } from "../../../git/types.ts";
+import { sameVersion } from "../../../merge/entry.ts";
+import { RECENT_LANDINGS, type RecordedLanding } from "../../../merge/gate/undone.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import type { Landing } from "../../queue/chain/landings.ts";
+import { isBehindGap } from "../../queue/chain/messages.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
 import { claimedCandidate } from "./merge-commit.ts";
 
 /**

@@ -3,14 +3,14 @@
  * line next to it, so the entry of a reverted ticket would stay in a changelog. A revert merges such files line by line.
  */
 import { Buffer } from "node:buffer";
-import { isLfsPointer } from "../../git/objects/lfs-pointer.ts";
-import { advice } from "../../advice/text.ts";
-import { command } from "../../advice/command.ts";
-import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { type Change, diffLines } from "../../merge/text/diff.ts";
-import { classifyLines, splitLines } from "../../merge/text/lines.ts";
-import type { MergeOptions } from "../../merge/types.ts";
+import { isLfsPointer } from "../../../git/objects/lfs-pointer.ts";
+import { advice } from "../../../advice/text.ts";
+import { command } from "../../../advice/command.ts";
+import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { type Change, diffLines } from "../../../merge/text/diff.ts";
+import { classifyLines, splitLines } from "../../../merge/text/lines.ts";
+import type { MergeOptions } from "../../../merge/types.ts";
 
 const DRIVER = "agentq-revert";
 const MAX_TEXT_BYTES = 64 * 2 ** 20;

@@ -7,14 +7,14 @@
  */
 import { Buffer } from "node:buffer";
 import process from "node:process";
-import { isAgentqError } from "../../errors.ts";
-import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/commit.ts";
-import { hashObject } from "../../git/objects/oid.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { formatOf } from "../../git/objects/object-format.ts";
-import { type BranchConfig, branchConfigAt } from "../checks/branch-config.ts";
-import type { WorkingObjects } from "../storage/working-objects.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { commitMessage, parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { hashObject } from "../../../git/objects/oid.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { formatOf } from "../../../git/objects/object-format.ts";
+import { type BranchConfig, branchConfigAt } from "../../settings/branch-config.ts";
+import type { WorkingObjects } from "../../queue/objects/working-objects.ts";
 import { skipsCi, withoutSkipMarkers } from "./skip-ci.ts";
 import type { Integrator, ReadyMerge } from "./types.ts";
 

@@ -1,5 +1,5 @@
 /** Recognizes pushes that the origin refused for a rule that a setting in agentq.json can satisfy. */
-import type { BranchConfig } from "../checks/branch-config.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
 
 const LINEAR =
   /merge.commits?\b|linear.history|non-?linear|\b(?:no|upload|push) merges\b|\bmerges (?:are )?(?:not|forbidden|prohibited)/i;

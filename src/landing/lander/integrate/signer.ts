@@ -4,13 +4,13 @@ import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import process from "node:process";
-import { AgentqError } from "../../errors.ts";
-import type { GitConfig } from "../../git/config/config.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
-import { temporaryDirectory } from "../../platform/fs/temporary.ts";
-import { runCommand } from "../../platform/process/process.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { GitConfig } from "../../../git/config/config.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
+import { temporaryDirectory } from "../../../platform/fs/temporary.ts";
+import { runCommand } from "../../../platform/process/process.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
 
 /** Nobody is there to type a passphrase, so a program that waits for one is stopped. */
 const TIMEOUT_SECONDS = 60;

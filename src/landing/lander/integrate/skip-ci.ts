@@ -1,11 +1,11 @@
 /** Keeps `[skip ci]` and its variants out of a commit that the host's CI must test, or that brings unmarked work. */
-import { parseCommit, serializeCommit } from "../../git/objects/commit.ts";
-import { hashObject } from "../../git/objects/oid.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { formatOf } from "../../git/objects/object-format.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
+import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { hashObject } from "../../../git/objects/oid.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { formatOf } from "../../../git/objects/object-format.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { committerLine, landingCommit } from "./merge-commit.ts";
 import { authored, rebasedMessage } from "./messages.ts";
 import type { ReadyMerge } from "./types.ts";

@@ -1,12 +1,12 @@
 /** Says how much of a commit's work a later commit still has. It is an estimate, and only chooses a title. */
-import type { CommitReader } from "../../git/history/history.ts";
-import { asBuffer } from "../../git/objects/oid.ts";
-import { isFileMode } from "../../git/objects/tree.ts";
-import type { Oid } from "../../git/types.ts";
-import type { Version } from "../../merge/entry.ts";
-import { mergeTrees } from "../../merge/merge-trees.ts";
-import { overlay } from "../../merge/overlay.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
+import type { CommitReader } from "../../../git/history/history.ts";
+import { asBuffer } from "../../../git/objects/oid.ts";
+import { isFileMode } from "../../../git/objects/tree.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Version } from "../../../merge/entry.ts";
+import { mergeTrees } from "../../../merge/merge-trees.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
 import { summaryOf, treeBefore } from "./provenance/commits.ts";
 
 /**

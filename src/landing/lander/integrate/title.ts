@@ -2,11 +2,11 @@
  * Chooses the title of a ticket that has no `--title`. It becomes the subject of the squash or merge commit, and the
  * result records it for `log`, `show` and `revert`.
  */
-import type { CommitReader } from "../../git/history/history.ts";
-import type { Oid } from "../../git/types.ts";
-import { pathText } from "../../merge/state.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
-import type { TicketEntry } from "../chain/chain.ts";
+import type { CommitReader } from "../../../git/history/history.ts";
+import type { Oid } from "../../../git/types.ts";
+import { pathText } from "../../../merge/state.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
 import { parentsOf, summaryOf } from "./provenance/commits.ts";
 import { type Fate, fateOf } from "./surviving-work.ts";
 

@@ -1,10 +1,10 @@
 /** What merging a ticket takes and gives. */
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Landing } from "../chain/landings.ts";
-import type { Removed } from "../chain/removed.ts";
-import type { Refusal } from "../checks/types.ts";
-import type { FindCancelled } from "../lease/cancelled.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Landing } from "../../queue/chain/landings.ts";
+import type { Removed } from "../../queue/chain/removed.ts";
+import type { Refusal } from "../../settings/types.ts";
+import type { FindCancelled } from "../../queue/lease/cancelled.ts";
 
 /** A commit that is ready to be verified and published. */
 export interface ReadyMerge {

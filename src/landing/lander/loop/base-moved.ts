@@ -3,8 +3,8 @@
  * bypassed the queue. If it happens every time, a check pushes to the branch, or pushes arrive faster
  * than checks finish, and the tickets behind would wait for ever.
  */
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 
 /** A ticket fails after this many moves, but only after `MOVES_FOR_MS`, so that a burst of pushes can end. */
 export const MAX_MOVES = 16;

@@ -1,7 +1,7 @@
 /** The part of `decide` that publishes results. */
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { isAnnounced } from "../lease/control.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { isAnnounced } from "../../queue/lease/control.ts";
 import { decidingRuns, type Place } from "../train/train.ts";
 import { linesToOffer } from "./rejected.ts";
 import type { Evaluated } from "./result.ts";

@@ -1,6 +1,6 @@
 /** The part of `decide` that starts, stops and posts runs. */
-import { numberOf } from "../chain/chain.ts";
-import { isEnabled } from "../checks/requires.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { asRetry, type Span } from "../train/cars.ts";
 import type { Choice } from "../train/choice.ts";
 import { chooseRun } from "../train/choose.ts";

@@ -12,11 +12,11 @@
  *
  * A step that needs the lock takes it first, and is then decided again.
  */
-import { AgentqError } from "../../errors.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { withRaisedLimits } from "../checks/check-list.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { acceptedTip } from "../lease/branch-state.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { withRaisedLimits } from "../../settings/check-list.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { acceptedTip } from "../../queue/lease/branch-state.ts";
 import { spanOf } from "../train/cars.ts";
 import { tipControl } from "../train/controls.ts";
 import { covers, HOST, isRunning } from "../train/facts.ts";
@@ -30,7 +30,7 @@ import { faultOf, isDiskLimit } from "./faults.ts";
 import { countRejection, isStuck } from "./rejected.ts";
 import type { Action, View, Work } from "./view.ts";
 import { releaseAndSleep, waitForLock, withLock } from "./with-lock.ts";
-import { slowed } from "../chain/throttling.ts";
+import { slowed } from "../../queue/chain/throttling.ts";
 
 export function decide(view: View): Action[] {
   const { spentRuns, work } = view;

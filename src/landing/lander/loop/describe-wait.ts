@@ -1,5 +1,5 @@
 /** Says what a process with nothing to do waits for. */
-import { numberOf } from "../chain/chain.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
 import { covers, type Fact, isRunning } from "../train/facts.ts";
 import { isScreening } from "../train/run-kind.ts";
 import type { SharedHost } from "../train/shared-host.ts";

@@ -1,14 +1,14 @@
 /** Writes a line of verdicts as results: first as messages, then as entries of `done` or `early`. */
 import { Buffer } from "node:buffer";
-import type { Oid, RefUpdate } from "../../git/types.ts";
-import { numberOf, type ResultEntry } from "../chain/chain.ts";
-import { chainCommit, genesisOf, type NewCommit } from "../chain/chain-commit.ts";
-import { newestResult } from "../chain/early.ts";
-import { listsAfter } from "../chain/lists.ts";
-import { NO_TIP, type Result } from "../chain/messages.ts";
-import { earlyRef } from "../chain/names.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import { lastLanded } from "../lease/branch-state.ts";
+import type { Oid, RefUpdate } from "../../../git/types.ts";
+import { numberOf, type ResultEntry } from "../../queue/chain/chain.ts";
+import { chainCommit, genesisOf, type NewCommit } from "../../queue/chain/chain-commit.ts";
+import { newestResult } from "../../queue/chain/early.ts";
+import { listsAfter } from "../../queue/chain/lists.ts";
+import { NO_TIP, type Result } from "../../queue/chain/messages.ts";
+import { earlyRef } from "../../queue/chain/names.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import { lastLanded } from "../../queue/lease/branch-state.ts";
 import { recentAfter, recentAt } from "../train/recent.ts";
 import { withPastRuns } from "./records/past-runs.ts";
 import { type Evaluated, resultMessage } from "./result.ts";

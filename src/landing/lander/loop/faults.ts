@@ -1,7 +1,7 @@
 /** Classifies why a ticket's checks could not be run, which decides whether it is refused. */
-import { AgentqError, type ErrorCode, isAgentqError } from "../../errors.ts";
-import { shell } from "../../platform/process/shell.ts";
-import type { Oid } from "../../git/types.ts";
+import { AgentqError, type ErrorCode, isAgentqError } from "../../../errors.ts";
+import { shell } from "../../../platform/process/shell.ts";
+import type { Oid } from "../../../git/types.ts";
 
 /**
  * - `ticket`: no machine can check it (unsafe paths, files too large). It is refused at once.

@@ -1,6 +1,6 @@
 /** Lands the queued tickets, whoever submitted them. */
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import { holderOf } from "../lease/held-lock.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import { holderOf } from "../../queue/lease/held-lock.ts";
 import { runLander } from "./lander.ts";
 import type { ElectionOptions } from "./lander-options.ts";
 

@@ -1,10 +1,10 @@
 /** Finds the earlier ticket that landed a commit, for a "nothing to land" report. */
-import { AgentqError } from "../../errors.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import type { Oid } from "../../git/types.ts";
-import { numberOf, type ResultEntry } from "../chain/chain.ts";
-import { readAhead } from "../chain/read-ahead.ts";
-import type { Queue } from "../chain/snapshot.ts";
+import { AgentqError } from "../../../errors.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import type { Oid } from "../../../git/types.ts";
+import { numberOf, type ResultEntry } from "../../queue/chain/chain.ts";
+import { readAhead } from "../../queue/chain/read-ahead.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
 
 /** How many results are searched. This takes a few round trips, and older commits are rarely resubmitted. */
 const LOOK_BACK = 100;

@@ -1,9 +1,9 @@
 /** The options of a process that waits for the queue and lands, and the reasons why a lander stops. */
-import type { AgentqError } from "../../errors.ts";
-import type { Clock } from "../../platform/clock.ts";
-import type { ResultEntry } from "../chain/chain.ts";
-import type { LanderLiveness } from "../lease/lander-liveness.ts";
-import type { LockReservation } from "../lease/reservation.ts";
+import type { AgentqError } from "../../../errors.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import type { ResultEntry } from "../../queue/chain/chain.ts";
+import type { LanderLiveness } from "../../queue/lease/lander-liveness.ts";
+import type { LockReservation } from "../../queue/lease/reservation.ts";
 import type { FailureWatch } from "../train/watch-failure.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import type { Action, View } from "./view.ts";

@@ -8,12 +8,12 @@
  * Whatever happened to a push, it is correct to read the refs and decide again. If the lock is lost at
  * any time, the step is abandoned and nothing more is published.
  */
-import { type AgentqError, isAgentqError } from "../../errors.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import { CHECKPOINT_EVERY } from "../chain/names.ts";
-import { isRefusedForNow, mayPass } from "../chain/passing-refusal.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import { numberOf } from "../chain/chain.ts";
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import { CHECKPOINT_EVERY } from "../../queue/chain/names.ts";
+import { isRefusedForNow, mayPass } from "../../queue/chain/passing-refusal.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
 import { describeMove } from "./base-moved.ts";
 import { decide } from "./decide.ts";
 import { leave } from "./leave.ts";

@@ -1,8 +1,8 @@
 /** What a call does last, so that nobody waits for it. */
-import { isAgentqError } from "../../errors.ts";
-import { hasResult } from "../chain/early.ts";
-import { readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import type { LocalRun } from "../runs/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { hasResult } from "../../queue/chain/early.ts";
+import { readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
+import type { LocalRun } from "../../checks/runs/types.ts";
 import { waitingTickets } from "./observe-tickets.ts";
 import { observeRuns } from "./observe-work.ts";
 import { post } from "./perform-runs.ts";

@@ -1,10 +1,15 @@
 /** Compares the branch with the results and the announcements, to find what an interrupted step left undone. */
-import { isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { earlyResult, hasResult, landingsOf, newestResult } from "../chain/early.ts";
-import type { Announcement, Result } from "../chain/message-schemas.ts";
-import { anchorOf, isRewound, lastLanded, unfinishedPublication } from "../lease/branch-state.ts";
-import { isAnnounced } from "../lease/control.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { earlyResult, hasResult, landingsOf, newestResult } from "../../queue/chain/early.ts";
+import type { Announcement, Result } from "../../queue/chain/message-schemas.ts";
+import {
+  anchorOf,
+  isRewound,
+  lastLanded,
+  unfinishedPublication,
+} from "../../queue/lease/branch-state.ts";
+import { isAnnounced } from "../../queue/lease/control.ts";
 import { faultOf } from "./faults.ts";
 import { alreadyPublished, buriedPublication } from "./partial-update.ts";
 import type { Evaluated, Verdict } from "./result.ts";
@@ -12,7 +17,7 @@ import { branchGone, branchRewound } from "./rewound.ts";
 import { openTools, type Session } from "./session.ts";
 import { unrecordedResults } from "./unrecorded.ts";
 import type { Branch, View } from "./view.ts";
-import { readPastStaleTip } from "../lease/stale-tip.ts";
+import { readPastStaleTip } from "../../queue/lease/stale-tip.ts";
 
 export async function observeBranch(
   session: Session,

@@ -1,6 +1,6 @@
 /** Observes the CPUs that this machine shares with other containers. */
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Runner } from "../runs/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Runner } from "../../checks/runs/types.ts";
 import type { Fact } from "../train/facts.ts";
 import { neighboursOn, type SharedHost } from "../train/shared-host.ts";
 

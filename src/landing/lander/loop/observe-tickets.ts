@@ -1,11 +1,11 @@
 /** Reads the tickets of the next train. */
-import type { TicketEntry } from "../chain/chain.ts";
-import { hasResult, overtakes } from "../chain/early.ts";
-import { isBehindGap } from "../chain/messages.ts";
-import { ticketsFrom } from "../chain/read-ahead.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import type { Control } from "../lease/control.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { hasResult, overtakes } from "../../queue/chain/early.ts";
+import { isBehindGap } from "../../queue/chain/messages.ts";
+import { ticketsFrom } from "../../queue/chain/read-ahead.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import type { Control } from "../../queue/lease/control.ts";
 import { landingOrder } from "../train/order.ts";
 import { MAX_BEHIND } from "./rejected.ts";
 import { openTools, type Session } from "./session.ts";

@@ -1,11 +1,11 @@
 /** Observes the waiting tickets: their merges, and the runs that cover them. */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { hasResult, newestResult } from "../chain/early.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { hasResult, newestResult } from "../../queue/chain/early.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { claimTtlFor, overdueAfter } from "../train/claims.ts";
 import { crowdOf } from "../train/crowd.ts";
 import { covers, type Fact, isRunning, siteOf, takesSlot } from "../train/facts.ts";
@@ -18,7 +18,7 @@ import { openHost, openTools, type Session } from "./session.ts";
 import type { FrontTicket, View, Work } from "./view.ts";
 import { observeHost } from "./observe-host.ts";
 import { nextTickets } from "./observe-tickets.ts";
-import { slowed } from "../chain/throttling.ts";
+import { slowed } from "../../queue/chain/throttling.ts";
 
 /** How many landers in a row may die on one ticket. Without a limit it could take down every machine in turn. */
 export const MAX_DEATHS = 8;

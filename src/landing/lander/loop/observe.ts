@@ -2,20 +2,20 @@
  * Builds the view from a snapshot, the state directory and the clock. It reads no more than a decision can use.
  * It changes no ref, no run and nothing on the host. It only fills caches, such as `session.seen`.
  */
-import { isAgentqError } from "../../errors.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import { numberOf } from "../chain/chain.ts";
-import { hasResult, newestResult } from "../chain/early.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import { unfinishedPublication } from "../lease/branch-state.ts";
-import { type Control, readControl } from "../lease/control.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { hasResult, newestResult } from "../../queue/chain/early.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import { unfinishedPublication } from "../../queue/lease/branch-state.ts";
+import { type Control, readControl } from "../../queue/lease/control.ts";
 import type { Stop } from "./lander-options.ts";
 import { observeBranch } from "./observe-branch.ts";
 import { urgentTickets } from "./observe-tickets.ts";
 import { lanesOf, observeRuns, observeWork } from "./observe-work.ts";
 import { openTools, type Session } from "./session.ts";
 import type { View } from "./view.ts";
-import { isThrottled } from "../chain/throttling.ts";
+import { isThrottled } from "../../queue/chain/throttling.ts";
 
 /** A waiter reads the settings once the lock has been silent for this many milliseconds. */
 const READ_SETTINGS_MS = 5000;

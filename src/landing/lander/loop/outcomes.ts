@@ -1,12 +1,12 @@
 /** Turns the decided places of a train into the verdicts that the lander publishes. */
-import { command } from "../../advice/command.ts";
-import { type Advice, advice, reportOf } from "../../advice/text.ts";
-import { numberOf } from "../chain/chain.ts";
-import { isRefusedForNow } from "../chain/passing-refusal.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { isEnabled, type Requirement } from "../checks/requires.ts";
+import { command } from "../../../advice/command.ts";
+import { type Advice, advice, reportOf } from "../../../advice/text.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { isRefusedForNow } from "../../queue/chain/passing-refusal.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { isEnabled, type Requirement } from "../../settings/requires.ts";
 import { describeDefect, isDefect, refusingOnDefect } from "../integrate/defects.ts";
-import { withoutLeftovers } from "../runs/leftovers.ts";
+import { withoutLeftovers } from "../../checks/runs/leftovers.ts";
 import { failuresOf, type Finding } from "../train/blame.ts";
 import { breakagesIn } from "../train/broken/record.ts";
 import type { Car } from "../train/cars.ts";

@@ -6,14 +6,14 @@
  * undo. To tell them apart, the lander releases the lock in a separate, later push. That entry confirms
  * that the landing had arrived whole.
  */
-import type { Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Control } from "../lease/control.ts";
-import type { HeldLock } from "../lease/held-lock.ts";
-import { corruptChain, NO_TIP } from "../chain/messages.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Control } from "../../queue/lease/control.ts";
+import type { HeldLock } from "../../queue/lease/held-lock.ts";
+import { corruptChain, NO_TIP } from "../../queue/chain/messages.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import type { Landings, Workspace } from "../workspace/workspace.ts";
-import { newestResult } from "../chain/early.ts";
+import { newestResult } from "../../queue/chain/early.ts";
 import { claimedCandidate } from "../integrate/merge-commit.ts";
 
 export type LockHistory = Pick<HeldLock, "control" | "interrupted">;

@@ -1,5 +1,5 @@
 /** How long a lander that has reached its origin repeats a request that the origin refuses for now. */
-import type { AgentqError } from "../../errors.ts";
+import type { AgentqError } from "../../../errors.ts";
 import type { ElectionOptions } from "./lander-options.ts";
 
 const LIMITS = {

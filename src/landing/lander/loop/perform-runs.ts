@@ -1,15 +1,15 @@
 /** Carries out the actions that start and post runs. */
-import { isAgentqError } from "../../errors.ts";
-import { numberOf } from "../chain/chain.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
 import { isRunning } from "../train/facts.ts";
 import { crowdedPause } from "./polling.ts";
 import { describeRun, shownRun } from "./progress.ts";
 import { openTools, rememberRejection, type Session } from "./session.ts";
 import type { Action, Next, View } from "./view.ts";
 import { notNow } from "./with-lock.ts";
-import { sinceRateLimit } from "../chain/throttling.ts";
-import { breaksHostRule } from "../chain/host-rules.ts";
+import { sinceRateLimit } from "../../queue/chain/throttling.ts";
+import { breaksHostRule } from "../../queue/chain/host-rules.ts";
 
 const STAGING_GRACE_MS = 10_000;
 

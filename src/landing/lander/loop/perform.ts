@@ -1,8 +1,8 @@
 /** Carries out one action. It decides nothing, and only remembers what happened for the next view. */
-import { isAgentqError } from "../../errors.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { findResult, hasResult, newestResult } from "../chain/early.ts";
-import type { Announcement } from "../chain/message-schemas.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { findResult, hasResult, newestResult } from "../../queue/chain/early.ts";
+import type { Announcement } from "../../queue/chain/message-schemas.ts";
 import { outcomesOf } from "./outcomes.ts";
 import { post, stage, start } from "./perform-runs.ts";
 import { announce, atomicPublisher, rollForward } from "./publish.ts";
@@ -11,7 +11,7 @@ import type { Evaluated } from "./result.ts";
 import { openHost, openTools, release, rememberRejection, type Session } from "./session.ts";
 import type { Action, HostNews, Next, View } from "./view.ts";
 import { notNow } from "./with-lock.ts";
-import { breaksHostRule } from "../chain/host-rules.ts";
+import { breaksHostRule } from "../../queue/chain/host-rules.ts";
 
 export function perform(
   session: Session,

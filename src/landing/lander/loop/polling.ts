@@ -1,12 +1,12 @@
 /** Polling the queue: how often to read it, and which errors to retry. */
-import { type Clock, throwIfAborted } from "../../platform/clock.ts";
-import { type AgentqError, isAgentqError } from "../../errors.ts";
-import { isRedirect, retryAfterMs } from "../../git/transport/protocol/again.ts";
-import { makeRoom } from "../../platform/fs/durable.ts";
+import { type Clock, throwIfAborted } from "../../../platform/clock.ts";
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
+import { isRedirect, retryAfterMs } from "../../../git/transport/protocol/again.ts";
+import { makeRoom } from "../../../platform/fs/durable.ts";
 import type { ElectionOptions } from "./lander-options.ts";
 import { createPatience } from "./patience.ts";
-import { mayPass } from "../chain/passing-refusal.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
+import { mayPass } from "../../queue/chain/passing-refusal.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
 import { recentAt } from "../train/recent.ts";
 
 /** How long a waiter tolerates an unreachable origin. */

@@ -2,11 +2,11 @@
  * Describes a lander's steps, for the library, a result's `report` and the commands that follow the whole queue.
  * A caller that waits for its own tasks reads train/progress-text.ts instead.
  */
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { RunSubject } from "../runs/types.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { RunSubject } from "../../checks/runs/types.ts";
 import type { Turn } from "./view.ts";
 import { isEarlyProbe, kindOf, type RunKind } from "../train/run-kind.ts";
-import { labelOf, slotNotice } from "../runs/labels.ts";
+import { labelOf, slotNotice } from "../../checks/runs/labels.ts";
 
 const isCancelled = ({ lock }: Snapshot, ticket: number | null): boolean =>
   ticket !== null && lock?.message.agentq?.cancelled.includes(ticket) === true;

@@ -3,15 +3,15 @@
  * the results (leased on their head) and the lock (leased on its head). A holder that has lost any of the
  * three publishes nothing. Where the host moves the branch, the leased push only announces the move.
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import { type Pushed, pushOnce, type PushRequest } from "../chain/push.ts";
-import { findResult } from "../chain/early.ts";
-import { type Queue, readSnapshot } from "../chain/snapshot.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { NO_TIP } from "../../queue/chain/messages.ts";
+import { type Pushed, pushOnce, type PushRequest } from "../../queue/chain/push.ts";
+import { findResult } from "../../queue/chain/early.ts";
+import { type Queue, readSnapshot } from "../../queue/chain/snapshot.ts";
 import { serverRuleHint } from "../integrate/server-rules.ts";
-import { type Control, settled } from "../lease/control.ts";
-import type { HeldLock } from "../lease/held-lock.ts";
+import { type Control, settled } from "../../queue/lease/control.ts";
+import type { HeldLock } from "../../queue/lease/held-lock.ts";
 import { digest } from "../train/facts.ts";
 import type { Publisher, PublishOutcome } from "../workspace/hosted.ts";
 import { entriesOf, fitted, isCopy, messagesOf } from "./entries.ts";
@@ -19,7 +19,7 @@ import { assertPublication } from "./partial-update.ts";
 import type { Evaluated } from "./result.ts";
 import { openTools, type Session } from "./session.ts";
 import type { View } from "./view.ts";
-import { breaksHostRule } from "../chain/host-rules.ts";
+import { breaksHostRule } from "../../queue/chain/host-rules.ts";
 
 /** Pushes a lock entry with `control`, together with other updates. */
 type PushWithLock = (control: Control, more?: PushRequest) => Promise<Pushed>;

@@ -20,13 +20,13 @@
  * If the origin says to try again later, that time may come between the two pushes. So the ticket behind lands through
  * `early` instead, and the rejected one stays queued until MAX_OVERTAKES tickets have gone ahead of it.
  */
-import { commandName } from "../../advice/command.ts";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import { isAboutUnwantedContent } from "../chain/content-refusal.ts";
-import { overtakes } from "../chain/early.ts";
-import { isRefusedForNow } from "../chain/passing-refusal.ts";
-import type { Queue } from "../chain/snapshot.ts";
+import { commandName } from "../../../advice/command.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { isAboutUnwantedContent } from "../../queue/chain/content-refusal.ts";
+import { overtakes } from "../../queue/chain/early.ts";
+import { isRefusedForNow } from "../../queue/chain/passing-refusal.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
 import { MAX_OVERTAKES } from "../train/order.ts";
 import { decided, isOpen, type Place, type Train } from "../train/train.ts";
 import type { Action, View, Work } from "./view.ts";

@@ -1,14 +1,14 @@
 /** The verdict on a ticket, and the message that records it in `done`. */
-import { storedReport } from "../chain/report-commands.ts";
-import { type Advice, advice, reportOf } from "../../advice/text.ts";
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Lists } from "../chain/lists.ts";
-import type { Breakage, PastRun } from "../chain/message-schemas.ts";
-import { boundedList, NO_TIP, type Result } from "../chain/messages.ts";
+import { storedReport } from "../../queue/chain/report-commands.ts";
+import { type Advice, advice, reportOf } from "../../../advice/text.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Lists } from "../../queue/chain/lists.ts";
+import type { Breakage, PastRun } from "../../queue/chain/message-schemas.ts";
+import { boundedList, NO_TIP, type Result } from "../../queue/chain/messages.ts";
 import type { ReadyMerge, Refusal, Verified } from "../workspace/workspace.ts";
-import { REASONS } from "../chain/reasons.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
 
 export { REASONS };
 

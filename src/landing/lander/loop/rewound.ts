@@ -1,11 +1,11 @@
 /** The errors for a branch that is gone or has lost a landed commit. Nothing lands until an operator decides. */
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import type { Ticket } from "../chain/message-schemas.ts";
-import { earlyRef } from "../chain/names.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import type { Ticket } from "../../queue/chain/message-schemas.ts";
+import { earlyRef } from "../../queue/chain/names.ts";
 
 export interface Lacking {
   /** The commit that the branch had to contain: `landed`, or a tip that was accepted since. */

@@ -1,12 +1,12 @@
 /** What one call holds between its steps. Safety depends on none of it: any call can continue where another died. */
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { isRefusedForNow } from "../chain/passing-refusal.ts";
-import { createRetry, type Retry } from "../chain/push-retry.ts";
-import type { Queue } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { createSeat, type Seat } from "../lease/seat.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { isRefusedForNow } from "../../queue/chain/passing-refusal.ts";
+import { createRetry, type Retry } from "../../queue/chain/push-retry.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { createSeat, type Seat } from "../../queue/lease/seat.ts";
 import { type Assembler, createAssembler } from "../train/assembler.ts";
 import { type Board, createBoard } from "../train/board.ts";
 import { digest } from "../train/facts.ts";

@@ -3,14 +3,14 @@
  * that were rewritten or signed, is announced in the lock chain first (`published`). If the branch has
  * the announced commit, the results are rebuilt from that announcement.
  */
-import type { Oid } from "../../git/types.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { earlyResult, landingsOf } from "../chain/early.ts";
-import type { Landing } from "../chain/landings.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import { cancelledBefore } from "../lease/cancelled.ts";
-import type { Control } from "../lease/control.ts";
+import type { Oid } from "../../../git/types.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { earlyResult, landingsOf } from "../../queue/chain/early.ts";
+import type { Landing } from "../../queue/chain/landings.ts";
+import { NO_TIP } from "../../queue/chain/messages.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import { cancelledBefore } from "../../queue/lease/cancelled.ts";
+import type { Control } from "../../queue/lease/control.ts";
 import type { Landings, Workspace } from "../workspace/workspace.ts";
 import type { CommonOptions } from "./lander-options.ts";
 import { MAX_BURIED } from "./partial-update.ts";

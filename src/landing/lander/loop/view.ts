@@ -1,13 +1,13 @@
 /** What `observe` finds and `decide` answers. All of it is plain data. */
-import type { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Announcement } from "../chain/message-schemas.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import type { Control, Refusals } from "../lease/control.ts";
-import type { LockState } from "../lease/seat.ts";
-import type { LocalRun, RunSubject } from "../runs/types.ts";
+import type { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Announcement } from "../../queue/chain/message-schemas.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import type { Control, Refusals } from "../../queue/lease/control.ts";
+import type { LockState } from "../../queue/lease/seat.ts";
+import type { LocalRun, RunSubject } from "../../checks/runs/types.ts";
 import type { Known } from "../train/board.ts";
 import type { Span } from "../train/cars.ts";
 import type { Crowd } from "../train/crowd.ts";

@@ -1,15 +1,15 @@
 /** Waits for one ticket's result, and lands the tickets ahead of it. */
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { numberOf, type ResultEntry, type TicketEntry } from "../chain/chain.ts";
-import { findResult } from "../chain/early.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { type Queue, type Snapshot, unknownTicket } from "../chain/snapshot.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { numberOf, type ResultEntry, type TicketEntry } from "../../queue/chain/chain.ts";
+import { findResult } from "../../queue/chain/early.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { type Queue, type Snapshot, unknownTicket } from "../../queue/chain/snapshot.ts";
 import { runLander } from "./lander.ts";
 import type { ElectionOptions } from "./lander-options.ts";
 import type { Session } from "./session.ts";
-import { taskOrTicketName } from "../chain/task-names.ts";
+import { taskOrTicketName } from "../../queue/chain/task-names.ts";
 
 /** A ticket counts as lost after it has been missing for this long. */
 const MISSING_MS = 10_000;

@@ -1,19 +1,25 @@
 /** Merges the waiting tickets for `assembleTrain`. Merges are cached between steps. */
-import { type AgentqError, isAgentqError } from "../../errors.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import type { Oid } from "../../git/types.ts";
-import { throwIfAborted } from "../../platform/clock.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { earlyResult, findResult, hasResult, landingsOf, newestResult } from "../chain/early.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { readRemoved } from "../chain/removed.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import type { Oid } from "../../../git/types.ts";
+import { throwIfAborted } from "../../../platform/clock.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import {
+  earlyResult,
+  findResult,
+  hasResult,
+  landingsOf,
+  newestResult,
+} from "../../queue/chain/early.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { readRemoved } from "../../queue/chain/removed.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { refusingOnDefect } from "../integrate/defects.ts";
 import { overtakenBy } from "../integrate/provenance/queue.ts";
-import { cancelledBefore } from "../lease/cancelled.ts";
-import { type Control, isAnnounced } from "../lease/control.ts";
+import { cancelledBefore } from "../../queue/lease/cancelled.ts";
+import { type Control, isAnnounced } from "../../queue/lease/control.ts";
 import type { HostedBranch } from "../workspace/hosted.ts";
 import { createMergeCache, type SharedMerges } from "../workspace/merge-cache.ts";
 import type { Landing, Refusal, Workspace } from "../workspace/workspace.ts";
@@ -29,8 +35,8 @@ import { screeningSpan } from "./screening.ts";
 import { refuseSuperseded } from "./superseded.ts";
 import { assembleTrain, isOpen, type LeftOut, type Train, type TrainSource } from "./train.ts";
 import { changedPaths, findOvertaker } from "./unchecked.ts";
-import type { Check } from "../checks/types.ts";
-import { nameOfTicket } from "../chain/task-names.ts";
+import type { Check } from "../../settings/types.ts";
+import { nameOfTicket } from "../../queue/chain/task-names.ts";
 
 export interface AssembleRequest
   extends Omit<TrainSource, "build" | "tipHistory" | "retries" | "examinesTip"> {

@@ -15,7 +15,7 @@
  *
  * retries.ts then holds a blame back until the ticket has had its retries.
  */
-import type { Check } from "../runs/types.ts";
+import type { Check } from "../../checks/runs/types.ts";
 import { type Car, type Span, spanOf } from "./cars.ts";
 import { type Choice, type Chooser, retryOf } from "./choice.ts";
 import { controlsOn, isBroken } from "./controls.ts";

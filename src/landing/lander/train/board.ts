@@ -2,11 +2,11 @@
  * The board joins the runs in this state directory with those that other machines have posted in the
  * lanes, and keeps the lanes up to date with this machine's runs.
  */
-import { isAgentqError } from "../../errors.ts";
-import { isRefusedForNow } from "../chain/passing-refusal.ts";
-import type { Clock } from "../../platform/clock.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import type { LocalRun, Runner } from "../runs/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { isRefusedForNow } from "../../queue/chain/passing-refusal.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import type { LocalRun, Runner } from "../../checks/runs/types.ts";
 import { lifetimeOf, renewalAge } from "./claims.ts";
 import { type Fact, hasFailed, hasPassed, isRunning, type PostedFact, siteOf } from "./facts.ts";
 import { markFlakes } from "./flakes.ts";
@@ -15,7 +15,7 @@ import { hasOutlived, isQuick, passMsOf } from "./outlived.ts";
 import { pointsToTicket } from "./probes.ts";
 import { hasOtherSites, recentAt } from "./recent.ts";
 import { apart, isProbe, isScreening, isWarmRetry } from "./run-kind.ts";
-import { isThrottled, slowed } from "../chain/throttling.ts";
+import { isThrottled, slowed } from "../../queue/chain/throttling.ts";
 
 export interface BoardOptions {
   readonly clock: Clock;

@@ -1,14 +1,14 @@
 /** A car is one ticket merged onto the cars ahead of it. Every machine builds the same commit for it. */
-import type { Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Check, RunSubject } from "../runs/types.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { namesTicket } from "../checks/check-list.ts";
-import { isEnabled } from "../checks/requires.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Check, RunSubject } from "../../checks/runs/types.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { namesTicket } from "../../settings/check-list.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import type { Landings, ReadyMerge, Refusal, Workspace } from "../workspace/workspace.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import { digest, type Fact, HOST } from "./facts.ts";
-import { tasksOfTickets } from "../chain/task-names.ts";
+import { tasksOfTickets } from "../../queue/chain/task-names.ts";
 
 export interface Car {
   readonly ticket: TicketEntry;

@@ -1,5 +1,5 @@
 /** The terms in which blame.ts, retries.ts and controls.ts tell choose.ts which runs they lack. */
-import type { Check } from "../runs/types.ts";
+import type { Check } from "../../checks/runs/types.ts";
 import { asRetry, type Span, spanOf } from "./cars.ts";
 import type { Fact } from "./facts.ts";
 import type { Open } from "./train.ts";

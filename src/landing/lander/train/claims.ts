@@ -1,5 +1,5 @@
 /** How long a claim counts. All times are in milliseconds, and `ttl` is that of the lease. */
-import { DEFAULT_TTL_MS } from "../lease/lock.ts";
+import { DEFAULT_TTL_MS } from "../../queue/lease/lock.ts";
 import type { PostedFact } from "./facts.ts";
 
 /** A machine that dies holds up its run for at most this many lease ttls. */

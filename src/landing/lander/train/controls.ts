@@ -5,9 +5,9 @@
  *     on two machines, one of which may be named in an earlier result, or
  *     at a submitter, while no recent pass contradicts that and no other machine is about to answer.
  */
-import type { Oid } from "../../git/types.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import type { Check } from "../runs/types.ts";
+import type { Oid } from "../../../git/types.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import type { Check } from "../../checks/runs/types.ts";
 import { type Span, spanOf } from "./cars.ts";
 import type { Choice, Chooser } from "./choice.ts";
 import {

@@ -2,8 +2,8 @@
  * Says which cars a pass counts for. A run tests one commit, and that holds every car ahead. If its checks
  * compare the commit with the tip, they see all those changes, and so the pass covers the cars ahead too.
  */
-import { namesTicket } from "../checks/check-list.ts";
-import type { Check } from "../runs/types.ts";
+import { namesTicket } from "../../settings/check-list.ts";
+import type { Check } from "../../checks/runs/types.ts";
 import { type Car, checksFor, type Span } from "./cars.ts";
 import { type Fact, hasPassed, HOST } from "./facts.ts";
 import { isControl, isScreening } from "./run-kind.ts";

@@ -1,8 +1,8 @@
 /** A crowded queue has more machines than parallel runs, so it spends runs to save rounds. */
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import type { LocalRun } from "../runs/types.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import type { LocalRun } from "../../checks/runs/types.ts";
 import { type Fact, siteOf, takesSlot } from "./facts.ts";
 import { recentAt } from "./recent.ts";
 import { isScreened, needsScreening } from "./screening.ts";

@@ -2,9 +2,9 @@
  * An early probe runs the test files that the waiting tickets bring together for the first time, before a whole run
  * is spent on them. If it names a failed file, probe-search.ts looks for the ticket. Any other outcome means nothing.
  */
-import { hasTestName, isTestFile } from "../checks/test-files.ts";
-import { nameForRunner } from "../runs/failed-files.ts";
-import { takesNamesAsFilters } from "../runs/reported-files.ts";
+import { hasTestName, isTestFile } from "../../settings/test-files.ts";
+import { nameForRunner } from "../../checks/runs/failed-files.ts";
+import { takesNamesAsFilters } from "../../checks/runs/reported-files.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import { type Car, spanOf } from "./cars.ts";
 import type { Choice } from "./choice.ts";

@@ -1,7 +1,7 @@
 /** What is known about a run, whether it is on this machine or was announced by another one. */
 import * as z from "zod/mini";
-import { hash } from "../../platform/hash.ts";
-import { count, oid, verifySchema } from "../chain/message-schemas.ts";
+import { hash } from "../../../platform/hash.ts";
+import { count, oid, verifySchema } from "../../queue/chain/message-schemas.ts";
 import type { RunSummary } from "./states.ts";
 
 const name = z.string().check(z.maxLength(200));

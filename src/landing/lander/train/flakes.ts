@@ -8,9 +8,9 @@
  *
  * Only a whole pass lands a ticket. A test that fails only in a whole run costs one more run, and then counts.
  */
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { takesFailedFiles } from "../runs/failed-files.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { takesFailedFiles } from "../../checks/runs/failed-files.ts";
 import type { Span } from "./cars.ts";
 import { covers, type Fact, hasFailed, hasPassed, isRunning, siteOf } from "./facts.ts";
 import { batchesBeyond } from "./failed-batches.ts";

@@ -1,5 +1,5 @@
 /** The `submit` of a repair or a resolution queues the tasks above it a moment later. A run begun in between lacks them. */
-import { taskNumberOf } from "../chain/task-names.ts";
+import { taskNumberOf } from "../../queue/chain/task-names.ts";
 import type { Train } from "./train.ts";
 
 /** The share of a check for which a run waits for them, and the most in milliseconds. */

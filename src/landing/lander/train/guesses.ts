@@ -8,7 +8,7 @@
  *
  * A guess makes no finding. The ticket is still run in its place and judged by blame.ts, so a wrong guess costs only time.
  */
-import { NO_TIP } from "../chain/messages.ts";
+import { NO_TIP } from "../../queue/chain/messages.ts";
 import { failuresOf } from "./blame.ts";
 import type { Car } from "./cars.ts";
 import { batchesBeyond } from "./failed-batches.ts";

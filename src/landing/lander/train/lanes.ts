@@ -7,14 +7,14 @@
  * wait, so a reader needs no history. A report is too large to repeat, and gets a commit of its own.
  */
 import * as z from "zod/mini";
-import { isAgentqError } from "../../errors.ts";
-import type { Oid, RefUpdate } from "../../git/types.ts";
-import { type Clock, throwIfAborted } from "../../platform/clock.ts";
-import { chainCommit, type NewCommit, parseChainCommit } from "../chain/chain-commit.ts";
-import { MAX_REPORT_BYTES } from "../chain/messages.ts";
-import { LANES } from "../chain/names.ts";
-import { pushOnce } from "../chain/push.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid, RefUpdate } from "../../../git/types.ts";
+import { type Clock, throwIfAborted } from "../../../platform/clock.ts";
+import { chainCommit, type NewCommit, parseChainCommit } from "../../queue/chain/chain-commit.ts";
+import { MAX_REPORT_BYTES } from "../../queue/chain/messages.ts";
+import { LANES } from "../../queue/chain/names.ts";
+import { pushOnce } from "../../queue/chain/push.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { type Fact, factSchema, type PostedFact } from "./facts.ts";
 
 /** Larger entries are ignored. A writer keeps the newest runs that fit in half of this size. */

@@ -1,6 +1,6 @@
 /** The provider of this machine's runs. A run that could not be started is listed with its error. */
-import { type Clock, throwIfAborted } from "../../platform/clock.ts";
-import type { LocalRun, Runner, RunRequest } from "../runs/types.ts";
+import { type Clock, throwIfAborted } from "../../../platform/clock.ts";
+import type { LocalRun, Runner, RunRequest } from "../../checks/runs/types.ts";
 import type { CheckProvider } from "../workspace/hosted.ts";
 
 export interface LocalRuns extends CheckProvider<RunRequest, LocalRun> {

@@ -1,6 +1,6 @@
 /** An obstacle is a reason why checks could not be run here. It is never a verdict, and is never posted. */
-import { AgentqError } from "../../errors.ts";
-import type { LocalRun, RunError, RunLeft, RunSubject } from "../runs/types.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { LocalRun, RunError, RunLeft, RunSubject } from "../../checks/runs/types.ts";
 
 /** After this many runs of the same commit were interrupted, its checks count as impossible to run. */
 const MAX_INTERRUPTIONS = 3;

@@ -1,5 +1,5 @@
 /** The one function that says in which order the waiting tickets land. */
-import type { TicketEntry } from "../chain/chain.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
 
 /** After this many urgent tickets in a row, the oldest ordinary ticket goes next. */
 export const MAX_OVERTAKES = 3;

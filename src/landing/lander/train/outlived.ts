@@ -10,8 +10,8 @@
  * dead machine would look like a survivor. Only the time since it began the failed check counts, because one machine
  * may install or build for much longer than another.
  */
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
 import { hasFailed, isRunning, type PostedFact } from "./facts.ts";
 
 /** Runs differ in length. With a smaller margin, failures at the end of a check are outlived by chance. */

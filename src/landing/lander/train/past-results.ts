@@ -1,10 +1,10 @@
 /** What the recorded results say about a check at the tip of the branch. */
-import type { Oid } from "../../git/types.ts";
-import type { ChainReader } from "../chain/chain.ts";
-import { resultsInTime } from "../chain/landings.ts";
-import type { Breakage, Result } from "../chain/message-schemas.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { Check } from "../runs/types.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { ChainReader } from "../../queue/chain/chain.ts";
+import { resultsInTime } from "../../queue/chain/landings.ts";
+import type { Breakage, Result } from "../../queue/chain/message-schemas.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { Check } from "../../checks/runs/types.ts";
 
 /** How many results are searched for the last one that ran a check. */
 export const MAX_RESULTS = 64;

@@ -6,10 +6,10 @@
  * The board keeps probes apart from the facts, so no rule can take one for evidence. For older landers, a probe is
  * a screening run of a check and a target that no car has.
  */
-import type { Oid } from "../../git/types.ts";
-import { passesFailedFiles, takesFailedFiles } from "../runs/failed-files.ts";
-import { testFileOf } from "../runs/failure-names.ts";
-import type { Check, RunSubject } from "../runs/types.ts";
+import type { Oid } from "../../../git/types.ts";
+import { passesFailedFiles, takesFailedFiles } from "../../checks/runs/failed-files.ts";
+import { testFileOf } from "../../checks/runs/failure-names.ts";
+import type { Check, RunSubject } from "../../checks/runs/types.ts";
 import { type Car, checksBefore, type Span, spanOf } from "./cars.ts";
 import { digest, type Fact, hasFailed } from "./facts.ts";
 import { costOf } from "./outlived.ts";

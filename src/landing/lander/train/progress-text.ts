@@ -1,7 +1,7 @@
 /** The progress of a queued task, and its words in `wait`, `submit` and `status`. */
-import { formatDuration } from "../../platform/format.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import { listNumbered, slotHeldBy } from "../runs/labels.ts";
+import { formatDuration } from "../../../platform/format.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import { listNumbered, slotHeldBy } from "../../checks/runs/labels.ts";
 
 export type Activity =
   | { readonly is: "queued" | "merging" | "screening" | "passed" | "failed" | "cancelled" }

@@ -1,7 +1,7 @@
 /** Derives what is happening to a queued ticket. progress-text.ts puts that into words. */
-import { numberOf } from "../chain/chain.ts";
-import { taskNumberOf } from "../chain/task-names.ts";
-import type { RunSubject } from "../runs/types.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { taskNumberOf } from "../../queue/chain/task-names.ts";
+import type { RunSubject } from "../../checks/runs/types.ts";
 import { hasFailed, HOST, isRunning } from "./facts.ts";
 import { type Activity, describeActivity } from "./progress-text.ts";
 import { isControl, isEarlyProbe, isProbe, isScreening, kindOf } from "./run-kind.ts";

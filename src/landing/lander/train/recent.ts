@@ -2,7 +2,7 @@
  * Running figures about the queue's checks. Each result carries them forward, so a reader needs only the
  * newest one. They affect when and where checks run, and never a verdict.
  */
-import type { Result } from "../chain/messages.ts";
+import type { Result } from "../../queue/chain/messages.ts";
 
 export interface Recent {
   /** How long a passing run may be expected to take, or 0 if that is unknown. */

@@ -1,5 +1,5 @@
 /** Derives what a run is for from its subject, which stores that as flags so that older landers can read it. */
-import type { RunSubject } from "../runs/types.ts";
+import type { RunSubject } from "../../checks/runs/types.ts";
 
 export type RunKind =
   /** The first run of some cars in their place in the train. */

@@ -8,11 +8,11 @@
  * Neither verdict decides a ticket. A suspect is run in its place in the train and judged like any other, so one
  * that needs a ticket ahead of it, or whose machine is broken, still lands.
  */
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
-import type { LocalRun } from "../runs/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import type { LocalRun } from "../../checks/runs/types.ts";
 import { type Car, type Span, spanOf } from "./cars.ts";
 import { covers, digest, type Fact, hasFailed, hasPassed, HOST } from "./facts.ts";
 import { RATE_WEIGHT, recentAt } from "./recent.ts";

@@ -6,8 +6,8 @@
  *
  * The first open ticket always gets a run, and so do an urgent ticket and the probes of a failure. The rule stops no run.
  */
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import type { Load } from "../runs/host-load.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import type { Load } from "../../checks/runs/host-load.ts";
 import type { Span } from "./cars.ts";
 import { covers, type Fact, isRunning } from "./facts.ts";
 import { isEarlyProbe, isProbe } from "./run-kind.ts";

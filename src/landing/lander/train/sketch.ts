@@ -3,10 +3,10 @@
  * and train.ts then gives the tickets the same states as it does for a lander. A conflict is not seen, and
  * all checks of a run count as one.
  */
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import { NO_TIP } from "../chain/messages.ts";
-import type { Check } from "../runs/types.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import { NO_TIP } from "../../queue/chain/messages.ts";
+import type { Check } from "../../checks/runs/types.ts";
 import type { Car } from "./cars.ts";
 import { type Fact, hasFailed, isRunning } from "./facts.ts";
 import { assembleTrain, type Train, type TrainSource } from "./train.ts";

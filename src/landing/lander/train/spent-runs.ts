@@ -1,7 +1,7 @@
 /** Says which runs in this state directory have served their purpose. */
-import { hasResult } from "../chain/early.ts";
-import type { Snapshot } from "../chain/snapshot.ts";
-import type { LocalRun } from "../runs/types.ts";
+import { hasResult } from "../../queue/chain/early.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { LocalRun } from "../../checks/runs/types.ts";
 import { isControl, isProbe, kindOf } from "./run-kind.ts";
 
 export interface SortedRuns {

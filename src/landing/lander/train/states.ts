@@ -1,10 +1,10 @@
 /** Names the state of a ticket and what it waits for. These are the words of the JSON documents. */
-import { spell } from "../../advice/spell.ts";
-import { type Control, isAnnounced } from "../lease/control.ts";
-import { describeSlotWait } from "../runs/labels.ts";
+import { spell } from "../../../advice/spell.ts";
+import { type Control, isAnnounced } from "../../queue/lease/control.ts";
+import { describeSlotWait } from "../../checks/runs/labels.ts";
 import type { Fact } from "./facts.ts";
 import type { Open, Train } from "./train.ts";
-import { taskNumberOf } from "../chain/task-names.ts";
+import { taskNumberOf } from "../../queue/chain/task-names.ts";
 
 export const STAGES = [
   "waiting",

@@ -2,9 +2,9 @@
  * A resolution can also repair a check that fails only together with other tickets. Its links then name the ticket that
  * it `supersedes`. On its author's word, that ticket conflicts with the others, and tasks/alternatives.ts applies.
  */
-import type { Ticket } from "../chain/messages.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { taskNumberOf } from "../chain/task-names.ts";
+import type { Ticket } from "../../queue/chain/messages.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { taskNumberOf } from "../../queue/chain/task-names.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 
 /**

@@ -9,8 +9,8 @@
  * Meanwhile the failure is narrowed down, until a control fails (plan.ts). No run in progress is stopped for the
  * doubt, so one that includes a repair still lands all its tickets.
  */
-import type { TicketEntry } from "../chain/chain.ts";
-import type { Check } from "../runs/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { Check } from "../../checks/runs/types.ts";
 import type { Car } from "./cars.ts";
 import { controlsOn, failsCheck, isBroken } from "./controls.ts";
 import { type Fact, hasPassed, HOST, lacksProgram, siteOf } from "./facts.ts";

@@ -8,10 +8,10 @@
  * Cars have passed when each of their checks has passed on the last of them. This module gives each
  * ticket its state from the known runs; plan.ts says which runs are missing.
  */
-import { AgentqError } from "../../errors.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import type { ResultEntry, TicketEntry } from "../chain/chain.ts";
-import type { Check } from "../runs/types.ts";
+import { AgentqError } from "../../../errors.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import type { ResultEntry, TicketEntry } from "../../queue/chain/chain.ts";
+import type { Check } from "../../checks/runs/types.ts";
 import type { HostedRun } from "../workspace/hosted.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { blame, failuresOf, type Finding } from "./blame.ts";
@@ -90,7 +90,7 @@ export interface Train {
 
 export interface TrainSource extends TipEvidence {
   readonly staged: readonly HostedRun[];
-  /** The origin's errors, by ticket. If there is one, the train has a single car. See lander/rejected.ts. */
+  /** The origin's errors, by ticket. If there is one, the train has a single car. See loop/rejected.ts. */
   readonly rejected: ReadonlyMap<number, AgentqError>;
   /** Whether a failure has the tip examined first. See tip.ts. */
   readonly examinesTip: boolean;

@@ -4,8 +4,8 @@
  *
  *     tip ── 4 ── 5 ── docs ── 7      becomes      docs ── 4 ── 5 ── 7
  */
-import { numberOf, type TicketEntry } from "../chain/chain.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import type { Car } from "./cars.ts";
 import { isOpen, type Place, type Train } from "./train.ts";

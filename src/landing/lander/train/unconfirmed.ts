@@ -1,11 +1,11 @@
 /** The failure of a ticket that has no result yet. Confirming it takes further runs, and an agent can use that time. */
-import { numberOf } from "../chain/chain.ts";
-import type { UnconfirmedFailure } from "../runs/failure-notice.ts";
-import { shortenLog } from "../runs/excerpt.ts";
-import { withoutLeftovers } from "../runs/leftovers.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import type { UnconfirmedFailure } from "../../checks/runs/failure-notice.ts";
+import { shortenLog } from "../../checks/runs/excerpt.ts";
+import { withoutLeftovers } from "../../checks/runs/leftovers.ts";
 import { covers, type Fact, hasFailed } from "./facts.ts";
 import { findingsAt, isOpen, type Train, waitingCars } from "./train.ts";
-import { tasksOfTickets } from "../chain/task-names.ts";
+import { tasksOfTickets } from "../../queue/chain/task-names.ts";
 
 const REPORT_LIMIT = { lines: 40, bytes: 8192 };
 

@@ -4,19 +4,19 @@
  * where a program is missing, so that the queue moves on. The checks are run again by each new call and at the end
  * of that wait, in case the machine has been repaired.
  */
-import { command } from "../../advice/command.ts";
-import { advice, hintOf } from "../../advice/text.ts";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import type { Control } from "../lease/control.ts";
+import { command } from "../../../advice/command.ts";
+import { advice, hintOf } from "../../../advice/text.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import type { Control } from "../../queue/lease/control.ts";
 import { type Failure, failuresOf, type Finding, runsSince } from "./blame.ts";
 import { areConfirmed } from "./controls.ts";
 import { type Fact, hasFailed, lacksProgram } from "./facts.ts";
 import { isOpen, type Open, type Train } from "./train.ts";
 import { isControl } from "./run-kind.ts";
 import type { TipDoubt } from "./tip.ts";
-import { WHERE_CHECKS_RUN } from "../checks/rules-advice.ts";
+import { WHERE_CHECKS_RUN } from "../../settings/rules-advice.ts";
 
 /** A machine that seems to be the only one waits just long enough for an idle lander's next poll. */
 const LONE_WAIT_MS = 10_000;

@@ -1,7 +1,7 @@
 /** Follows the unconfirmed failure of the ticket that a call waits for. */
-import { isAgentqError } from "../../errors.ts";
-import { firstMark } from "../runs/excerpt.ts";
-import { firstFailure } from "../runs/failure-names.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { firstMark } from "../../checks/runs/excerpt.ts";
+import { firstFailure } from "../../checks/runs/failure-names.ts";
 import {
   collidingAmong,
   describeMeanwhile,
@@ -9,7 +9,7 @@ import {
   isStrongClue,
   type OtherChange,
   type UnconfirmedFailure,
-} from "../runs/failure-notice.ts";
+} from "../../checks/runs/failure-notice.ts";
 import type { Board } from "./board.ts";
 import type { Branch } from "./broken/since-last-pass.ts";
 import { changedMeanwhile } from "./collisions/meanwhile.ts";

@@ -2,15 +2,15 @@
  * Fetches all historical blobs into a partial private repository before checks run. Otherwise a lazy fetch could fail
  * inside a check and look like a failure of the check itself.
  */
-import { isAgentqError } from "../../errors.ts";
-import { enumerate } from "../../git/history/enumerate.ts";
-import { BACKFILLED } from "../../git/refs/fetched-refs.ts";
-import { commitInfo } from "../../git/history/history.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import { updateRef } from "../../git/refs/ref-update.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import type { WorkingObjects } from "../storage/working-objects.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { enumerate } from "../../../git/history/enumerate.ts";
+import { BACKFILLED } from "../../../git/refs/fetched-refs.ts";
+import { commitInfo } from "../../../git/history/history.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
+import type { WorkingObjects } from "../../queue/objects/working-objects.ts";
 
 interface Sources {
   readonly origin: Origin;

@@ -1,9 +1,9 @@
 /** Reads both versions of the text files that a change touches, within limits. Use it only to describe a change. */
-import { AgentqError } from "../../errors.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { isRegular, type Version } from "../../merge/entry.ts";
-import { listedDifferences } from "../../merge/listed-paths.ts";
-import { pathText } from "../../merge/state.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { isRegular, type Version } from "../../../merge/entry.ts";
+import { listedDifferences } from "../../../merge/listed-paths.ts";
+import { pathText } from "../../../merge/state.ts";
 
 const MAX_FILES = 200;
 const MAX_FILE_BYTES = 256 * 1024;

@@ -6,17 +6,21 @@
  */
 import fs from "node:fs";
 import { isAbsolute, join, normalize, sep } from "node:path";
-import { type ConfigEntry, quoteConfig } from "../../git/config/config-file.ts";
-import { promisorOf } from "../../git/objects/missing-blobs.ts";
-import { soleCredentialHelper } from "../../git/repository/child-environment.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { resolveRemote } from "../../git/transport/remote.ts";
-import type { Oid } from "../../git/types.ts";
-import { infoRules, ownFileSettings, readUserFile } from "../../git/worktree/work-tree-settings.ts";
-import { formatConfig } from "../../git/repository/init.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { type CheckRepository, hooksOfCheck } from "../checks/check-repository.ts";
+import { type ConfigEntry, quoteConfig } from "../../../git/config/config-file.ts";
+import { promisorOf } from "../../../git/objects/missing-blobs.ts";
+import { soleCredentialHelper } from "../../../git/repository/child-environment.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { resolveRemote } from "../../../git/transport/remote.ts";
+import type { Oid } from "../../../git/types.ts";
+import {
+  infoRules,
+  ownFileSettings,
+  readUserFile,
+} from "../../../git/worktree/work-tree-settings.ts";
+import { formatConfig } from "../../../git/repository/init.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { type CheckRepository, hooksOfCheck } from "../../checks/checkouts/check-repository.ts";
 
 /** Where a lander was started, and for which branch. */
 export interface LanderPlace {

@@ -3,10 +3,10 @@
  * which commits to test and to publish. Only the lock holder calls these methods. Every call is safe
  * to repeat, also by a later holder on another machine, so the host keeps all the state.
  */
-import type { AgentqError } from "../../errors.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import type { ResultEntry, TicketEntry } from "../chain/chain.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
+import type { AgentqError } from "../../../errors.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import type { ResultEntry, TicketEntry } from "../../queue/chain/chain.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
 import type { Refusal } from "./workspace.ts";
 
 /** Runs checks somewhere. The lander starts runs, polls them, and cancels those that it no longer needs. */

@@ -1,7 +1,7 @@
 /** Gives a program's own workspace, which has only `verify`, the runner that the lander works with. */
-import type { Clock } from "../../platform/clock.ts";
-import { DEFAULT_CONFIG } from "../checks/branch-config.ts";
-import type { LocalRun, Runner, RunRequest } from "../runs/types.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import { DEFAULT_CONFIG } from "../../settings/branch-config.ts";
+import type { LocalRun, Runner, RunRequest } from "../../checks/runs/types.ts";
 import type { ReadyMerge, Refusal, Workspace } from "./workspace.ts";
 
 export type FullWorkspace = Workspace & Required<Pick<Workspace, "runner" | "config">> & {

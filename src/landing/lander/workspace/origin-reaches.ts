@@ -1,10 +1,10 @@
 /** Answers ancestry questions about the origin for commands that only read. */
-import { isAgentqError } from "../../errors.ts";
-import { parseCommitLinks } from "../../git/objects/commit.ts";
-import { isAncestor } from "../../git/history/history.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { parseCommitLinks } from "../../../git/objects/commit.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
 
 /**
  * Whether `commit` reaches `ancestor`.

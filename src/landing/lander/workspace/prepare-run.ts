@@ -1,25 +1,25 @@
 /** Prepares a run: fetches what its checks can see, checks out its commit, and describes the job. */
 import { join } from "node:path";
-import type { CheckoutResult } from "../../git/checkout/checkout.ts";
-import { attributeLookup } from "../../git/paths/attributes.ts";
-import { shownPath } from "../../git/paths/path-quote.ts";
-import { sparseMatcher } from "../../git/paths/sparse.ts";
-import { openRepository } from "../../git/repository/repository.ts";
-import { sentSecrets } from "../../git/transport/redaction.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import { treeFiles } from "../../git/worktree/work-tree-settings.ts";
-import { prepareWorktree, type Worktree } from "../../git/worktree/worktree.ts";
-import { pathText } from "../../merge/state.ts";
-import { withoutRunSettings } from "../../platform/process/run-settings.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { ownBuildFolders } from "../checks/build-folders.ts";
-import { cacheRule } from "../checks/cache.ts";
-import { checkEnvironment } from "../checks/check-environment.ts";
+import type { CheckoutResult } from "../../../git/checkout/checkout.ts";
+import { attributeLookup } from "../../../git/paths/attributes.ts";
+import { shownPath } from "../../../git/paths/path-quote.ts";
+import { sparseMatcher } from "../../../git/paths/sparse.ts";
+import { openRepository } from "../../../git/repository/repository.ts";
+import { sentSecrets } from "../../../git/transport/redaction.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { prepareWorktree, type Worktree } from "../../../git/worktree/worktree.ts";
+import { pathText } from "../../../merge/state.ts";
+import { withoutRunSettings } from "../../../platform/process/run-settings.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { ownBuildFolders } from "../../checks/checkouts/build-folders.ts";
+import { cacheRule } from "../../settings/cache.ts";
+import { checkEnvironment } from "../../checks/checkouts/check-environment.ts";
 import {
   attachCheckRepository,
   detachCheckRepository,
   recoverCheckouts,
-} from "../checks/check-repository.ts";
+} from "../../checks/checkouts/check-repository.ts";
 import {
   type CheckoutsPlace,
   claimCheckouts,
@@ -29,25 +29,25 @@ import {
   removeCheckout,
   sweepState,
   worktreesOf,
-} from "../checks/checkouts.ts";
-import { environmentWarnings } from "../checks/environment-warnings.ts";
-import { fetchedContent } from "../checks/fetched-content.ts";
-import { homeCacheWarnings } from "../checks/home-caches.ts";
-import { localFilesOfRun } from "../checks/local-files.ts";
-import { secretSettingsAt } from "../checks/secret-settings.ts";
-import { joinSharedPool, poolOf, setupEnvironment } from "../checks/shared-pool.ts";
-import type { Check } from "../checks/types.ts";
-import { secretsIn } from "../../secrets/known-secrets.ts";
-import { type CacheState, readCacheState } from "../runs/cache-state.ts";
-import { forgetSetup } from "../runs/checkout-state.ts";
-import type { Job } from "../runs/execute.ts";
-import { takeOverCheckout } from "../runs/handover.ts";
-import { breakDeadLocks, livesIn } from "../runs/locks.ts";
-import { sequenceOf } from "../runs/sequence.ts";
+} from "../../checks/checkouts/checkouts.ts";
+import { environmentWarnings } from "../../checks/checkouts/environment-warnings.ts";
+import { fetchedContent } from "../../checks/checkouts/fetched-content.ts";
+import { homeCacheWarnings } from "../../checks/checkouts/home-caches.ts";
+import { localFilesOfRun } from "../../checks/checkouts/local-files.ts";
+import { secretSettingsAt } from "../../settings/secret-settings.ts";
+import { joinSharedPool, poolOf, setupEnvironment } from "../../checks/checkouts/shared-pool.ts";
+import type { Check } from "../../settings/types.ts";
+import { secretsIn } from "../../../secrets/known-secrets.ts";
+import { type CacheState, readCacheState } from "../../checks/runs/cache-state.ts";
+import { forgetSetup } from "../../checks/runs/checkout-state.ts";
+import type { Job } from "../../checks/runs/execute.ts";
+import { takeOverCheckout } from "../../checks/runs/handover.ts";
+import { breakDeadLocks, livesIn } from "../../checks/runs/locks.ts";
+import { sequenceOf } from "../../checks/runs/sequence.ts";
 import { configureCheckout, credentialSettings, emulateClone } from "./clone-emulation.ts";
-import type { RepositoryStamp } from "../storage/own-damage.ts";
+import type { RepositoryStamp } from "../../queue/objects/own-damage.ts";
 import { createHistoryFetcher, type HistorySources } from "./run-history.ts";
-import type { CheckoutRequest, PreparedRun } from "../runs/runner.ts";
+import type { CheckoutRequest, PreparedRun } from "../../checks/runs/runner.ts";
 
 export type { CheckoutRequest, PreparedRun };
 
@@ -86,7 +86,9 @@ export function createPreparer(
 
   async function submoduleSettings({ path, checkout }: Worktree, tree: Oid, signal: AbortSignal) {
     if (checkout.submodules.length === 0 && checkout.outsideSparse === 0) return [];
-    const { configuredUrl, declareSubmodules } = await import("../checks/check-submodules.ts");
+    const { configuredUrl, declareSubmodules } = await import(
+      "../../checks/checkouts/check-submodules.ts"
+    );
     const url = configuredUrl(repository, place?.remote ?? "origin", origin.url);
     return await objects.withLazyFetch(() => declareSubmodules(path, objects, tree, url), signal);
   }

@@ -1,12 +1,12 @@
 /** Guards a branch's rules against accidents: changes of protected or reviewed paths, and the removal of required checks. */
-import { pathText } from "../../merge/state.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import { boundedList } from "../chain/messages.ts";
-import { REASONS } from "../chain/reasons.ts";
-import { type BranchConfig, CONFIG_FILE } from "../checks/branch-config.ts";
-import type { Change } from "../checks/check-list.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
-import { requiresAtLeast } from "../checks/requires.ts";
+import { pathText } from "../../../merge/state.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { boundedList } from "../../queue/chain/messages.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { type BranchConfig, CONFIG_FILE } from "../../settings/branch-config.ts";
+import type { Change } from "../../settings/check-list.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
+import { requiresAtLeast } from "../../settings/requires.ts";
 import type { ReadyMerge, Refusal } from "./workspace.ts";
 
 export const PROTECTED_REASON = "protected path changed";

@@ -1,8 +1,8 @@
 /** Reads the files at the tip of the branch, for commands that land nothing. */
-import { isAgentqError } from "../../errors.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
 
 /** Runs `work` on objects that include `tip`, fetching them if necessary. Null if they are unavailable. */
 export async function readingTip<T>(
@@ -20,7 +20,7 @@ export async function readingTip<T>(
     if (!isAgentqError(error, "object-missing")) throw error;
   }
   if (clone.shallow.size > 0) {
-    const { peek } = await import("../../git/history/shallow-fetch.ts");
+    const { peek } = await import("../../../git/history/shallow-fetch.ts");
     return await peek(origin, clone, work, signal);
   }
   const objects = createWorkingObjects(origin, clone.objects);

@@ -1,25 +1,25 @@
 /** Puts the history that a run's checks can see on disk. */
-import { isAgentqError } from "../../errors.ts";
-import { shallowBoundary } from "../../git/history/boundary.ts";
-import { enumerate } from "../../git/history/enumerate.ts";
-import { commitInfo } from "../../git/history/history.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import { isRefName } from "../../git/refs/ref-name.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { isZeroOid } from "../../git/objects/object-format.ts";
-import { missingBetween } from "../../merge/missing.ts";
-import { branchConfigAt } from "../checks/branch-config.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { ONLY_RECENT } from "../runs/labels.ts";
-import type { CheckoutRequest } from "../runs/runner.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { shallowBoundary } from "../../../git/history/boundary.ts";
+import { enumerate } from "../../../git/history/enumerate.ts";
+import { commitInfo } from "../../../git/history/history.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import { isRefName } from "../../../git/refs/ref-name.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { isZeroOid } from "../../../git/objects/object-format.ts";
+import { missingBetween } from "../../../merge/missing.ts";
+import { branchConfigAt } from "../../settings/branch-config.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { ONLY_RECENT } from "../../checks/runs/labels.ts";
+import type { CheckoutRequest } from "../../checks/runs/runner.ts";
 import {
   canRunDownload,
   downloadHistory,
   hasFullHistory,
   type HistoryDownload,
-} from "../storage/full-history.ts";
-import type { WorkingObjects } from "../storage/working-objects.ts";
+} from "../../queue/objects/full-history.ts";
+import type { WorkingObjects } from "../../queue/objects/working-objects.ts";
 import type { LanderPlace } from "./clone-emulation.ts";
 
 export interface HistorySources {

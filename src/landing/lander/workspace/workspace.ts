@@ -2,16 +2,16 @@
  * The interface between the lander and its machine: merging, running checks and walking history. The landing protocol
  * uses clones, worktrees and commands only through it, so it can be tested without them.
  */
-import type { ChangedFile } from "../runs/failure-notice.ts";
-import type { ObjectReader, Oid } from "../../git/types.ts";
-import type { TicketEntry } from "../chain/chain.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import type { Runner } from "../runs/types.ts";
-import type { Landing } from "../chain/landings.ts";
-import type { VerifyRecord } from "../chain/messages.ts";
+import type { ChangedFile } from "../../checks/runs/failure-notice.ts";
+import type { ObjectReader, Oid } from "../../../git/types.ts";
+import type { TicketEntry } from "../../queue/chain/chain.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import type { Runner } from "../../checks/runs/types.ts";
+import type { Landing } from "../../queue/chain/landings.ts";
+import type { VerifyRecord } from "../../queue/chain/messages.ts";
 import type { ChangedText } from "./changed-texts.ts";
 import type { OpenHost } from "./hosted.ts";
-import type { Left, Refusal } from "../checks/types.ts";
+import type { Left, Refusal } from "../../settings/types.ts";
 import type { Integrator, Landings, ReadyMerge, Sealed } from "../integrate/types.ts";
 
 export type { Landing, Landings, Left, ReadyMerge, Refusal, Sealed };

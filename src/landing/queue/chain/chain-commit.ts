@@ -5,14 +5,14 @@
  */
 import { Buffer, isUtf8 } from "node:buffer";
 import { readCommit, writeCommit } from "isomorphic-git";
-import { AgentqError } from "../../errors.ts";
-import { serializeCommit } from "../../git/objects/commit.ts";
-import { identitySeconds } from "../../git/objects/identity.ts";
-import { isomorphicRepository } from "../../git/objects/isomorphic.ts";
-import { hashObject } from "../../git/objects/oid.ts";
-import type { ObjectFormat, ObjectReader, Oid, RawObject } from "../../git/types.ts";
-import { formatOf, OID_PATTERN, SHA1 } from "../../git/objects/object-format.ts";
-import { publishedJson } from "../../secrets/redactor.ts";
+import { AgentqError } from "../../../errors.ts";
+import { serializeCommit } from "../../../git/objects/commit.ts";
+import { identitySeconds } from "../../../git/objects/identity.ts";
+import { isomorphicRepository } from "../../../git/objects/isomorphic.ts";
+import { hashObject } from "../../../git/objects/oid.ts";
+import type { ObjectFormat, ObjectReader, Oid, RawObject } from "../../../git/types.ts";
+import { formatOf, OID_PATTERN, SHA1 } from "../../../git/objects/object-format.ts";
+import { publishedJson } from "../../../secrets/redactor.ts";
 import { type ChainName, corruptChain, type Genesis } from "./messages.ts";
 
 export interface NewCommit {

@@ -1,5 +1,5 @@
 /** Decodes and validates chain entries, and caches them in memory. */
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import { parseChainCommit } from "./chain-commit.ts";
 import {
   type ChainName,

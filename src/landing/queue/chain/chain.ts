@@ -6,8 +6,8 @@
  * they are cached. Reads check that ticket numbers are consecutive, and that the second parent is a ticket's
  * candidate or a result's landed commit.
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
 import { createPrefetchCache, createReadAheadWindow } from "./prefetch-cache.ts";
 import type { NewCommit } from "./chain-commit.ts";
 import {

@@ -1,14 +1,14 @@
 /**
- * Who is repairing which task. A claim only saves effort: submit/fence.ts keeps a second repair out of the queue.
+ * Who is repairing which task. A claim only saves effort: enqueue/fence.ts keeps a second repair out of the queue.
  * It also tells a ticket that was withdrawn for a repair from one that was cancelled.
  *
  * Each entry repeats the claims that still matter, so a reader needs only the head. They have a ref of their own,
  * because version 0.6 takes an unknown kind of decision for corruption.
  */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { systemClock } from "../../platform/clock.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { systemClock } from "../../../platform/clock.ts";
 import { chainCommit, parseChainCommit } from "./chain-commit.ts";
 import { count } from "./message-schemas.ts";
 import { claimsRef } from "./names.ts";

@@ -1,5 +1,5 @@
 /** Batches concurrent requests for commits into one round trip. */
-import type { Oid, Origin } from "../../git/types.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
 
 /** Requests commits. With `generations` above 1, it also requests their ancestors. */
 export type CommitRequest = (

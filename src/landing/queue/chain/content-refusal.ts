@@ -1,5 +1,5 @@
 /** Recognizes a push that the origin has rejected for what its commits contain. */
-import { type AgentqError, isAgentqError } from "../../errors.ts";
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
 
 export const ABOUT_SIZE = /\b(?:size|too (?:large|big)|larger than|large files?)\b/i;
 /** A full repository rejects any content. */

@@ -7,8 +7,8 @@
  *                └───────────┴─ archive ──┘
  */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import type { Oid, RefUpdate } from "../../git/types.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid, RefUpdate } from "../../../git/types.ts";
 import { chainCommit, type NewCommit, parseChainCommit } from "./chain-commit.ts";
 import { count, decisionSchema, oid } from "./message-schemas.ts";
 import { decisionsRef } from "./names.ts";

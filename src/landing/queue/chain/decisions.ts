@@ -10,9 +10,9 @@
  * decision-log.ts reads and writes the entries.
  */
 import { Buffer } from "node:buffer";
-import { AgentqError } from "../../errors.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { withoutSecrets } from "../../secrets/redactor.ts";
+import { AgentqError } from "../../../errors.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { withoutSecrets } from "../../../secrets/redactor.ts";
 import { numberOf } from "./chain.ts";
 import { type Decision, prepareDecision, readDecisions } from "./decision-log.ts";
 import { pushOnce } from "./push.ts";

@@ -10,11 +10,11 @@
 import { Buffer } from "node:buffer";
 import { existsSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
-import { hasId, isOid } from "../../git/objects/oid.ts";
-import type { Oid } from "../../git/types.ts";
-import { randomBytes } from "../../platform/hash.ts";
-import { makeBelow } from "../../platform/fs/make-below.ts";
-import { readPlainFile } from "../../platform/fs/plain-file.ts";
+import { hasId, isOid } from "../../../git/objects/oid.ts";
+import type { Oid } from "../../../git/types.ts";
+import { randomBytes } from "../../../platform/hash.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
+import { readPlainFile } from "../../../platform/fs/plain-file.ts";
 
 export interface EntryCache {
   /** The content of commit `oid`, or undefined if it is not cached. */

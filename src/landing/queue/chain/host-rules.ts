@@ -1,5 +1,5 @@
 /** Recognises the rules of a host that no ticket and no setting can meet. Only the repository's owner can lift them. */
-import { type AgentqError, isAgentqError } from "../../errors.ts";
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import { LANES, type QueueNames } from "./names.ts";
 
 /** A landing moves the branch, the results and the lock. */

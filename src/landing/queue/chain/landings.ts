@@ -1,5 +1,5 @@
 /** Reads from the `done` chain which candidate became which commit. */
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { ChainReader, ResultEntry } from "./chain.ts";
 import { NO_TIP } from "./messages.ts";
 import { standingResult } from "./overwritten.ts";

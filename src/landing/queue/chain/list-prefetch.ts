@@ -3,7 +3,7 @@
  * default. It asks for the entries ahead that the skip lists at hand name. Their lists name those in between, so a
  * long walk takes about three requests for 256 entries.
  */
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { Entry } from "./chain-entry.ts";
 
 type Numbered = Entry<"queue" | "done">;

@@ -1,5 +1,5 @@
 /** Builds a new entry's skip lists from the earlier entries. See skip.ts. */
-import { isAgentqError } from "../../errors.ts";
+import { isAgentqError } from "../../../errors.ts";
 import {
   type ChainReader,
   type Entry,

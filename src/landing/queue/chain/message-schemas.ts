@@ -1,7 +1,7 @@
 /** Schemas of the messages in the three chains. Unknown fields are allowed and kept. */
 import * as z from "zod/mini";
 import { MAX_BLOCK_NAMES, MAX_SKIP_NAMES } from "./skip.ts";
-import { WHOLE_OID } from "../../git/objects/object-format.ts";
+import { WHOLE_OID } from "../../../git/objects/object-format.ts";
 
 const text = z.string();
 const number = z.number();
@@ -45,7 +45,7 @@ export const afterSchema = z.looseObject({
   supersedes: z.optional(count),
 });
 
-/** How a ticket continues its task. See submit/fence.ts. */
+/** How a ticket continues its task. See enqueue/fence.ts. */
 export const followsSchema = z.looseObject({
   /** The task's first ticket, which gives it its number, and the last one that the submitter has seen. */
   first: count,

@@ -5,8 +5,8 @@
  * which other clients ignore and may omit. Unknown fields are preserved.
  */
 import { Buffer } from "node:buffer";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import {
   type Genesis,
   genesisSchema,

@@ -5,8 +5,8 @@
  * `refs/weave/main/queue/queue`, but branch `main` has `refs/weave/main/queue`. Git cannot store both, so
  * agentq reports the collision before it pushes.
  */
-import { AgentqError } from "../../errors.ts";
-import { checkRefName, isRefName } from "../../git/refs/ref-name.ts";
+import { AgentqError } from "../../../errors.ts";
+import { checkRefName, isRefName } from "../../../git/refs/ref-name.ts";
 
 /** The last components of chain refs. `spec` holds the lanes (train/lanes.ts). */
 export const CHAIN_WORDS = ["queue", "done", "lock", "spec"] as const;

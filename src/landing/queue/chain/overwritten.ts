@@ -2,7 +2,7 @@
  * Clients before 0.3 do not read `early`. They take an urgent ticket that has landed for one that waits, and may write
  * another result for it to `done`, such as "cancelled". The result in `early` is the one that stands.
  */
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import { type ChainReader, numberOf, type ResultEntry } from "./chain.ts";
 
 /** The result that stands for the ticket of an entry of `done`. */

@@ -1,6 +1,6 @@
 /** Recognises the refusals of an origin that may end by themselves. They keep their codes, which are not retryable. */
-import { type AgentqError, isAgentqError } from "../../errors.ts";
-import { saysTryLater } from "../../git/transport/protocol/temporary.ts";
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
+import { saysTryLater } from "../../../git/transport/protocol/temporary.ts";
 
 /** Whether the origin has refused a request, and has said that it will accept it later. */
 export function isRefusedForNow(error: unknown): error is AgentqError {

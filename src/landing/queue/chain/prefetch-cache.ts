@@ -1,7 +1,7 @@
 /** Holds prefetched commits, undecoded, until they are needed. The oldest are evicted first. */
 import { Buffer } from "node:buffer";
-import type { Oid } from "../../git/types.ts";
-import { OID_PATTERN } from "../../git/objects/object-format.ts";
+import type { Oid } from "../../../git/types.ts";
+import { OID_PATTERN } from "../../../git/objects/object-format.ts";
 
 const FIRST_PARENT = new RegExp(`^tree ${OID_PATTERN}\nparent (${OID_PATTERN})\n`);
 

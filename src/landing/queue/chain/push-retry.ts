@@ -1,7 +1,7 @@
 /** The retry policy for a push that lost a race, met a locked ref or got no response. */
-import { AgentqError } from "../../errors.ts";
-import { retryAfterMs } from "../../git/transport/protocol/again.ts";
-import type { Clock } from "../../platform/clock.ts";
+import { AgentqError } from "../../../errors.ts";
+import { retryAfterMs } from "../../../git/transport/protocol/again.ts";
+import type { Clock } from "../../../platform/clock.ts";
 import { isRefusedForNow } from "./passing-refusal.ts";
 import {
   faultOf,

@@ -4,9 +4,9 @@
  * After "lost" or "unknown", callers read the refs and decide again. The chains show whether an unknown push
  * took effect, because every push appends a commit that no other client could have made.
  */
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { ObjectReader, Oid, PushOutcome, RefUpdate } from "../../git/types.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { ObjectReader, Oid, PushOutcome, RefUpdate } from "../../../git/types.ts";
 import type { Entry } from "./chain.ts";
 import { type NewCommit, withCommits } from "./chain-commit.ts";
 import { isAboutSecret } from "./content-refusal.ts";
@@ -14,8 +14,8 @@ import type { ChainName } from "./messages.ts";
 import { hiddenHint } from "./names.ts";
 import { PULL_REQUEST_ROUTE } from "./pull-request-route.ts";
 import type { Queue } from "./snapshot.ts";
-import { isRateLimit } from "../../git/transport/protocol/rate-limit.ts";
-import { classifyAnswer, TRY_LATER_HINT } from "../../git/transport/protocol/temporary.ts";
+import { isRateLimit } from "../../../git/transport/protocol/rate-limit.ts";
+import { classifyAnswer, TRY_LATER_HINT } from "../../../git/transport/protocol/temporary.ts";
 import { unmetRule } from "./host-rules.ts";
 
 export interface PushRequest {

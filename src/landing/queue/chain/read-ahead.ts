@@ -3,8 +3,8 @@
  * far, so n entries take about log n round trips. It only fills the cache: the walk that follows still checks
  * every step, and reads any entries that no list names.
  */
-import type { Oid } from "../../git/types.ts";
-import { isAgentqError } from "../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
 import {
   type ChainReader,
   type Entry,

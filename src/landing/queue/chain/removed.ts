@@ -4,9 +4,9 @@
  * keeps no removed object reachable.
  */
 import * as z from "zod/mini";
-import { AgentqError } from "../../errors.ts";
-import type { Oid, Origin, RefUpdate } from "../../git/types.ts";
-import type { Clock } from "../../platform/clock.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid, Origin, RefUpdate } from "../../../git/types.ts";
+import type { Clock } from "../../../platform/clock.ts";
 import { chainCommit, type NewCommit, parseChainCommit } from "./chain-commit.ts";
 import { oid } from "./message-schemas.ts";
 import { removedRef } from "./names.ts";

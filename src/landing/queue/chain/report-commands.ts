@@ -1,7 +1,7 @@
 /** How a result stores the commands that its report suggests, and how a reader gets them back. */
 import * as z from "zod/mini";
-import { type CommandName, type Flags, KEPT_FLAGS } from "../../advice/command.ts";
-import { type Advice, keepFlags, spellAdvice } from "../../advice/text.ts";
+import { type CommandName, type Flags, KEPT_FLAGS } from "../../../advice/command.ts";
+import { type Advice, keepFlags, spellAdvice } from "../../../advice/text.ts";
 import { reportTail, type Result, type Ticket } from "./messages.ts";
 
 const words = z.array(z.string());

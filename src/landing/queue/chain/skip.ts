@@ -16,7 +16,7 @@
  * nearby list or starts at its parent, and readers walk the gap. Readers accept any list, because they check
  * the number of each entry that they jump to.
  */
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { SkipList } from "./messages.ts";
 
 /** Entries closer than this to a listed entry are prefetched with it, so they need not be listed. */

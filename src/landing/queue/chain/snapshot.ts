@@ -2,12 +2,12 @@
  * The queue at one moment: one ref advertisement and the messages of its heads. Every decision is made from a
  * single snapshot, never from a mix of two.
  */
-import { spell } from "../../advice/spell.ts";
-import type { Flags } from "../../advice/command.ts";
-import { AgentqError } from "../../errors.ts";
-import type { ObjectFormat, Oid, Origin } from "../../git/types.ts";
-import { isZeroOid, SHA1 } from "../../git/objects/object-format.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
+import { spell } from "../../../advice/spell.ts";
+import type { Flags } from "../../../advice/command.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { ObjectFormat, Oid, Origin } from "../../../git/types.ts";
+import { isZeroOid, SHA1 } from "../../../git/objects/object-format.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
 import {
   type ChainReader,
   createChainReader,
@@ -29,7 +29,7 @@ import {
   queueNames,
   removedRef,
 } from "./names.ts";
-import { readPastLag } from "../../git/transport/stale-reads.ts";
+import { readPastLag } from "../../../git/transport/stale-reads.ts";
 
 /** One landing queue: an origin, a branch and the names of its chains. */
 export interface Queue {

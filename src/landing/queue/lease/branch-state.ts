@@ -3,7 +3,7 @@
  * rewound, or the origin crashed between two refs of one push. A rewind to the previous tip looks like
  * such a crash, so the lock chain records which publications were seen complete.
  */
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { ChainReader, ResultEntry } from "../chain/chain.ts";
 import type { Control } from "./control.ts";
 import { NO_TIP, type Result } from "../chain/messages.ts";

@@ -1,5 +1,5 @@
 /** Finds cancelled tickets by their candidates. Those without a result are in the lock chain, and the others in `done`. */
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { TicketEntry } from "../chain/chain.ts";
 import { resultsSince } from "../chain/early.ts";
 import { REASONS } from "../chain/reasons.ts";

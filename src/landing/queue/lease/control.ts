@@ -5,7 +5,7 @@
  * still holds the lock: it rereads, adopts the new head and obeys. Each agentq entry repeats the whole control
  * state, so readers need only the head.
  */
-import type { ObjectFormat, Oid } from "../../git/types.ts";
+import type { ObjectFormat, Oid } from "../../../git/types.ts";
 import type { LockEntry } from "../chain/chain.ts";
 import { chainCommit, type NewCommit } from "../chain/chain-commit.ts";
 import type { Announcement } from "../chain/message-schemas.ts";

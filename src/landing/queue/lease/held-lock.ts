@@ -1,7 +1,7 @@
 /** Renews, watches and releases a lock that we hold. */
-import { type Clock, throwIfAborted } from "../../platform/clock.ts";
-import { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { type Clock, throwIfAborted } from "../../../platform/clock.ts";
+import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import type { LockEntry } from "../chain/chain.ts";
 import type { NewCommit } from "../chain/chain-commit.ts";
 import { type Control, lockCommit, readControl } from "./control.ts";
@@ -9,7 +9,7 @@ import { mayPass } from "../chain/passing-refusal.ts";
 import { pushOnce } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { watchWeaveTickets, WEAVE_TTL_MS } from "./weave.ts";
-import { isRateLimit } from "../../git/transport/protocol/rate-limit.ts";
+import { isRateLimit } from "../../../git/transport/protocol/rate-limit.ts";
 import { isThrottled } from "../chain/throttling.ts";
 
 /** How often a holder checks for a takeover, cancellation or pause between renewals. */

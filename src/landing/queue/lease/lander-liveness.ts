@@ -14,19 +14,19 @@
 import { existsSync, readdirSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
-import type { Oid } from "../../git/types.ts";
-import { randomBytes } from "../../platform/hash.ts";
-import { isProcessAlive, type Liveness, processIdentity } from "../../platform/process/host.ts";
-import { type KernelTime, kernelTime } from "../../platform/process/kernel-time.ts";
+import type { Oid } from "../../../git/types.ts";
+import { randomBytes } from "../../../platform/hash.ts";
+import { isProcessAlive, type Liveness, processIdentity } from "../../../platform/process/host.ts";
+import { type KernelTime, kernelTime } from "../../../platform/process/kernel-time.ts";
 import {
   askLife,
   endedLives,
   type Life,
   LIFE_MARK,
   showLife,
-} from "../../platform/process/liveness.ts";
-import { makeBelow } from "../../platform/fs/make-below.ts";
-import { readPlainFile } from "../../platform/fs/plain-file.ts";
+} from "../../../platform/process/liveness.ts";
+import { makeBelow } from "../../../platform/fs/make-below.ts";
+import { readPlainFile } from "../../../platform/fs/plain-file.ts";
 import { count, oid } from "../chain/message-schemas.ts";
 
 export interface LanderLiveness {

@@ -12,13 +12,13 @@
  * Every push is conditional on the last head seen, so a holder that was suspended, disconnected or taken over
  * cannot publish. The abort signal only makes it stop sooner.
  */
-import { type AgentqError, isAgentqError } from "../../errors.ts";
-import type { Clock } from "../../platform/clock.ts";
+import { type AgentqError, isAgentqError } from "../../../errors.ts";
+import type { Clock } from "../../../platform/clock.ts";
 import { type Control, lockCommit, readControl } from "./control.ts";
 import { type HeldLock, hold, holderOf, type LockOptions } from "./held-lock.ts";
 import type { LockEntry } from "../chain/chain.ts";
 import { NO_TIP } from "../chain/messages.ts";
-import type { Oid } from "../../git/types.ts";
+import type { Oid } from "../../../git/types.ts";
 import { faultOf, isLocked, isTurnedDown, pushOnce, turnedDown } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 

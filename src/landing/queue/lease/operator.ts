@@ -1,10 +1,10 @@
 /** Cancel, pause and resume. Each appends an entry to the `lock` chain. */
 import { Buffer } from "node:buffer";
-import { spell } from "../../advice/spell.ts";
-import type { Clock } from "../../platform/clock.ts";
-import { AgentqError } from "../../errors.ts";
-import { parseCommitLinks } from "../../git/objects/commit.ts";
-import type { Oid } from "../../git/types.ts";
+import { spell } from "../../../advice/spell.ts";
+import type { Clock } from "../../../platform/clock.ts";
+import { AgentqError } from "../../../errors.ts";
+import { parseCommitLinks } from "../../../git/objects/commit.ts";
+import type { Oid } from "../../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
 import { type Control, isAnnounced, lockCommit, readControl, settled } from "./control.ts";
 import type { Paused } from "../chain/messages.ts";

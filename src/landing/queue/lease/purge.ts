@@ -12,9 +12,9 @@
  * Any mix of old and new refs is a valid queue, in case an origin crashes in the middle of the push.
  * The next purge then replaces the rest.
  */
-import { advice } from "../../advice/text.ts";
-import { command, commandName } from "../../advice/command.ts";
-import type { Oid, RefUpdate } from "../../git/types.ts";
+import { advice } from "../../../advice/text.ts";
+import { command, commandName } from "../../../advice/command.ts";
+import type { Oid, RefUpdate } from "../../../git/types.ts";
 import type { Entry, NumberedChain } from "../chain/chain.ts";
 import { chainCommit, type NewCommit } from "../chain/chain-commit.ts";
 import type { Lists } from "../chain/lists.ts";
@@ -24,7 +24,7 @@ import { readAhead } from "../chain/read-ahead.ts";
 import { REASONS } from "../chain/reasons.ts";
 import { blockList, blockParts, nextSkipList } from "../chain/skip.ts";
 import type { Queue, Snapshot } from "../chain/snapshot.ts";
-import { withoutSecrets } from "../../secrets/redactor.ts";
+import { withoutSecrets } from "../../../secrets/redactor.ts";
 import { type Control, lockCommit } from "./control.ts";
 
 const PURGED_REPORT = `${commandName("purge")} removed this report.`;

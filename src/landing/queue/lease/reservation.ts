@@ -1,6 +1,6 @@
 /** Takes a free lock in the same push that queues a ticket, which saves one push. */
-import { isAgentqError } from "../../errors.ts";
-import type { RefUpdate } from "../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { RefUpdate } from "../../../git/types.ts";
 import type { NewCommit } from "../chain/chain-commit.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";

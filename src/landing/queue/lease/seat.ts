@@ -2,8 +2,8 @@
  * One process's part in the election. It may take the lock if the lock is free, if its holder is known to
  * be dead, or if the holder has not renewed it for one ttl by this process's own clock. `decide` may also take it early.
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import { NO_TIP } from "../chain/messages.ts";
 import { isLocked } from "../chain/push.ts";
 import { LOCKED_MS } from "../chain/push-retry.ts";
@@ -13,7 +13,7 @@ import { type HeldLock, hold, holderOf, type LockOptions } from "./held-lock.ts"
 import type { LanderLiveness } from "./lander-liveness.ts";
 import { acquireLock, createLockWatch, mayTakeEarly, ttlOf } from "./lock.ts";
 import type { LockReservation } from "./reservation.ts";
-import { isRateLimit } from "../../git/transport/protocol/rate-limit.ts";
+import { isRateLimit } from "../../../git/transport/protocol/rate-limit.ts";
 import { isThrottled, sinceRateLimit } from "../chain/throttling.ts";
 
 /** How long releasing the lock may take, in milliseconds: normally, and once this call is aborted. */

@@ -1,5 +1,5 @@
 /** Tells a branch that was rewound from a replica that has the newest results, but not yet the branch's last moves. */
-import { readPastLag } from "../../git/transport/stale-reads.ts";
+import { readPastLag } from "../../../git/transport/stale-reads.ts";
 import { landingsOf, newestResult } from "../chain/early.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { anchorOf, lastLanded, unfinishedPublication } from "./branch-state.ts";

@@ -1,14 +1,14 @@
 /** Finds where a shallow clone's history ends, and moves that end back. */
-import { isAgentqError } from "../../errors.ts";
-import { enumerate } from "../../git/history/enumerate.ts";
-import { commitsBetween } from "../../git/history/history.ts";
-import { changeShallow } from "../../git/history/shallow-file.ts";
-import { parseCommitLinks } from "../../git/objects/commit.ts";
-import { peel } from "../../git/objects/tag.ts";
-import { storePack } from "../../git/pack/pack-store.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { enumerate } from "../../../git/history/enumerate.ts";
+import { commitsBetween } from "../../../git/history/history.ts";
+import { changeShallow } from "../../../git/history/shallow-file.ts";
+import { parseCommitLinks } from "../../../git/objects/commit.ts";
+import { peel } from "../../../git/objects/tag.ts";
+import { storePack } from "../../../git/pack/pack-store.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
 
 const FIRST_DEPTH = 8;
 const GROWTH = 4;

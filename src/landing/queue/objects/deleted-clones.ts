@@ -1,11 +1,11 @@
 /**
- * Removes what the state directory keeps for clones that were deleted. checks/unused-checkouts.ts does the same for
+ * Removes what the state directory keeps for clones that were deleted. checkouts/unused-checkouts.ts does the same for
  * checkouts. The outbox is left alone, because a submission without a ticket must not vanish unreported.
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
-import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
+import { removeAbandoned, temporaryPath } from "../../../platform/fs/temporary.ts";
 import { attempt, isOrphan } from "./owner.ts";
 
 const DAY_MS = 24 * 3600_000;

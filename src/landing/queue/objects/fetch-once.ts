@@ -4,10 +4,14 @@
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import type { ObjectStore } from "../../git/objects/odb.ts";
-import type { FetchOptions, Oid, Origin } from "../../git/types.ts";
-import { BEAT_MS, takeWorktreeLock, type WorktreeLock } from "../../git/worktree/worktree-lock.ts";
-import { systemClock } from "../../platform/clock.ts";
+import type { ObjectStore } from "../../../git/objects/odb.ts";
+import type { FetchOptions, Oid, Origin } from "../../../git/types.ts";
+import {
+  BEAT_MS,
+  takeWorktreeLock,
+  type WorktreeLock,
+} from "../../../git/worktree/worktree-lock.ts";
+import { systemClock } from "../../../platform/clock.ts";
 import { seedFromClone } from "./seed.ts";
 
 const LOCK = "agentq-fetch";

@@ -9,15 +9,15 @@
  */
 import { existsSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../../errors.ts";
-import { shallowBoundary } from "../../git/history/boundary.ts";
-import { BACKFILLED } from "../../git/refs/fetched-refs.ts";
-import { updateRef } from "../../git/refs/ref-update.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import { openOrigin } from "../../git/transport/origin.ts";
-import type { Oid, Origin } from "../../git/types.ts";
-import { takeWorktreeLock, watchSilence } from "../../git/worktree/worktree-lock.ts";
-import { systemClock } from "../../platform/clock.ts";
+import { AgentqError } from "../../../errors.ts";
+import { shallowBoundary } from "../../../git/history/boundary.ts";
+import { BACKFILLED } from "../../../git/refs/fetched-refs.ts";
+import { updateRef } from "../../../git/refs/ref-update.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import { openOrigin } from "../../../git/transport/origin.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
+import { takeWorktreeLock, watchSilence } from "../../../git/worktree/worktree-lock.ts";
+import { systemClock } from "../../../platform/clock.ts";
 
 /** What another process needs for the download. It holds credentials, so it must never be stored. */
 export interface HistoryDownload {

@@ -1,18 +1,18 @@
 /** Where a lander keeps objects and worktrees. */
 import { join } from "node:path";
-import { quoteConfig } from "../../git/config/config-file.ts";
-import { fetchedRefs, forgetFetched } from "../../git/refs/fetched-refs.ts";
-import { promisorOf } from "../../git/objects/missing-blobs.ts";
-import { removeAbandonedPacks } from "../../git/pack/pack-store.ts";
-import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import type { ObjectFormat, Oid } from "../../git/types.ts";
-import { infoRules } from "../../git/worktree/work-tree-settings.ts";
-import { SHA1 } from "../../git/objects/object-format.ts";
-import { RECENT_LANDINGS } from "../../merge/gate/undone.ts";
-import { replaceFileDurable } from "../../platform/fs/durable.ts";
-import { createHash } from "../../platform/hash.ts";
-import { isReadOnly } from "../../platform/fs/read-only.ts";
-import { removeFile } from "../../platform/fs/remove-file.ts";
+import { quoteConfig } from "../../../git/config/config-file.ts";
+import { fetchedRefs, forgetFetched } from "../../../git/refs/fetched-refs.ts";
+import { promisorOf } from "../../../git/objects/missing-blobs.ts";
+import { removeAbandonedPacks } from "../../../git/pack/pack-store.ts";
+import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import type { ObjectFormat, Oid } from "../../../git/types.ts";
+import { infoRules } from "../../../git/worktree/work-tree-settings.ts";
+import { SHA1 } from "../../../git/objects/object-format.ts";
+import { RECENT_LANDINGS } from "../../../merge/gate/undone.ts";
+import { replaceFileDurable } from "../../../platform/fs/durable.ts";
+import { createHash } from "../../../platform/hash.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { noteOwner } from "./owner.ts";
 import { ensurePrivateRepository } from "./private-repository.ts";
 

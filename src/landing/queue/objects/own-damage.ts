@@ -1,9 +1,9 @@
 /** Keeps a missing or damaged repository on the lander from being blamed on a ticket. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { spell } from "../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import type { Repository } from "../../git/repository/repository.ts";
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 import { markDamaged, repositoryId } from "./private-repository.ts";
 
 type Guard = <A extends unknown[], T>(

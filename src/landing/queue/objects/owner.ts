@@ -2,8 +2,8 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { nodeOs } from "../../platform/builtins.ts";
-import { mountView } from "../../platform/fs/mount.ts";
+import { nodeOs } from "../../../platform/builtins.ts";
+import { mountView } from "../../../platform/fs/mount.ts";
 
 const Owner = z.object({ repository: z.string(), view: z.string() });
 const OWNER = "owner.json";

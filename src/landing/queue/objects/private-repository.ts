@@ -8,13 +8,13 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { initRepository } from "../../git/repository/init.ts";
-import { withLock } from "../../git/refs/ref-update.ts";
-import { SHA1 } from "../../git/objects/object-format.ts";
-import type { ObjectFormat } from "../../git/types.ts";
-import { ioError, replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
-import { randomBytes } from "../../platform/hash.ts";
-import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
+import { initRepository } from "../../../git/repository/init.ts";
+import { withLock } from "../../../git/refs/ref-update.ts";
+import { SHA1 } from "../../../git/objects/object-format.ts";
+import type { ObjectFormat } from "../../../git/types.ts";
+import { ioError, replaceFileDurable, writingTo } from "../../../platform/fs/durable.ts";
+import { randomBytes } from "../../../platform/hash.ts";
+import { removeAbandoned, temporaryPath } from "../../../platform/fs/temporary.ts";
 
 const ID = "agentq-id";
 const DAMAGED = "agentq-damaged";

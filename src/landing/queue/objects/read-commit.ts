@@ -1,6 +1,6 @@
-import { peek } from "../../git/history/shallow-fetch.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../git/types.ts";
+import { peek } from "../../../git/history/shallow-fetch.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
 
 /**
  * One commit of the project, or undefined if it is gone. A server without filters sends its files too, so it is told

@@ -1,10 +1,10 @@
 /** Decides whether two names or URLs mean the same origin. */
 import { existsSync } from "node:fs";
-import { isAgentqError } from "../../errors.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { originUrl } from "../../git/transport/origin.ts";
-import { parseRemoteUrl } from "../../git/transport/remote.ts";
-import { withoutLinks } from "../../platform/fs/directory.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { originUrl } from "../../../git/transport/origin.ts";
+import { parseRemoteUrl } from "../../../git/transport/remote.ts";
+import { withoutLinks } from "../../../platform/fs/directory.ts";
 
 /** Whether `remote`, a name or URL, resolves in `clone` to the origin at `url`. */
 export function leadsTo(clone: Repository, remote: string, url: string): boolean {

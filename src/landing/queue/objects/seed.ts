@@ -1,14 +1,14 @@
 /** Starts an empty private repository with a boundary commit of the clone, so that a server sends only differences. */
-import { isAgentqError } from "../../errors.ts";
-import { parseCommitLinks } from "../../git/objects/commit.ts";
-import { copyBlobs } from "../../git/objects/copy-blobs.ts";
-import type { ObjectStore } from "../../git/objects/odb.ts";
-import { isGitlinkMode, isTreeMode, parseTree } from "../../git/objects/tree.ts";
-import type { Enumerated } from "../../git/history/enumerate.ts";
-import { storePack } from "../../git/pack/pack-store.ts";
-import { fetchedList } from "../../git/refs/fetched-list.ts";
-import { pacer } from "../../git/repository/pacer.ts";
-import type { Oid } from "../../git/types.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { parseCommitLinks } from "../../../git/objects/commit.ts";
+import { copyBlobs } from "../../../git/objects/copy-blobs.ts";
+import type { ObjectStore } from "../../../git/objects/odb.ts";
+import { isGitlinkMode, isTreeMode, parseTree } from "../../../git/objects/tree.ts";
+import type { Enumerated } from "../../../git/history/enumerate.ts";
+import { storePack } from "../../../git/pack/pack-store.ts";
+import { fetchedList } from "../../../git/refs/fetched-list.ts";
+import { pacer } from "../../../git/repository/pacer.ts";
+import type { Oid } from "../../../git/types.ts";
 
 /** The zlib level. Trees consist mostly of ids, which do not compress. */
 const STORED = 0;

@@ -8,14 +8,14 @@
  * A store with a `depth` gets only the newest commits. A walk that passes their end throws `object-missing`, and is
  * repeated with more of them. So it never takes that end for the start of history, and answers as in a full clone.
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { parseCommit, parseCommitLinks } from "../../git/objects/commit.ts";
-import { commitInfo, type CommitReader } from "../../git/history/history.ts";
-import type { ObjectStore } from "../../git/objects/odb.ts";
-import { withLazyFetch } from "../../git/objects/lazy-fetch.ts";
-import { storeTree } from "../../git/objects/tree-store.ts";
-import type { ObjectReader, Oid, Origin, RawObject } from "../../git/types.ts";
-import type { NewObject } from "../../merge/overlay.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { parseCommit, parseCommitLinks } from "../../../git/objects/commit.ts";
+import { commitInfo, type CommitReader } from "../../../git/history/history.ts";
+import type { ObjectStore } from "../../../git/objects/odb.ts";
+import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
+import { storeTree } from "../../../git/objects/tree-store.ts";
+import type { ObjectReader, Oid, Origin, RawObject } from "../../../git/types.ts";
+import type { NewObject } from "../../../merge/overlay.ts";
 
 type Wanted = "commits" | "objects";
 
@@ -89,7 +89,7 @@ export function createWorkingObjects(
     depth = store.depth,
   ): Promise<void> {
     if (oids.length > 0 && nearby && store.isPartial) {
-      const { copyBlobs } = await import("../../git/objects/copy-blobs.ts");
+      const { copyBlobs } = await import("../../../git/objects/copy-blobs.ts");
       oids = await copyBlobs(nearby, oids, store, signal);
     }
     if (oids.length === 0) return;

@@ -1,6 +1,6 @@
 /** What the account of costs keeps of a result. */
-import type { PastRun } from "../../chain/message-schemas.ts";
-import { reusedPassIn } from "../../chain/report-parser.ts";
+import type { PastRun } from "../../queue/chain/message-schemas.ts";
+import { reusedPassIn } from "../../queue/chain/report-parser.ts";
 import { runLength } from "../durations.ts";
 import type { Finished } from "../history.ts";
 

@@ -1,7 +1,7 @@
 /** Counts the failed runs and the conflicts, by the tasks, checks and files that they involved. */
 import { isChangelog } from "../../../merge/names/changelog.ts";
 import { groupBy } from "../../../platform/group-by.ts";
-import { REASONS } from "../../chain/reasons.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
 import { between, validTime } from "../history.ts";
 import { type Attempt, clipped, MAX_LISTED, median, sum } from "./attempt.ts";
 import type { Costs } from "./schema.ts";

@@ -1,6 +1,6 @@
 /** The fields of `agentq.stats/1` that say where the time went. Times are in milliseconds. */
 import * as z from "zod/mini";
-import { count } from "../../result-schema.ts";
+import { count } from "../documents/result-schema.ts";
 
 const ms = z.number();
 /** `number` is null below `requires` 0.7. */

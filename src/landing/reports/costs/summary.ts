@@ -1,7 +1,7 @@
 /** Puts the costs into the sentences with which `stats` and `report` open. They hold users' text, so escape them. */
 import { formatDuration } from "../../../platform/format.ts";
-import { taskOrTicketName } from "../../chain/task-names.ts";
-import { quoteTitle } from "../../tasks/naming.ts";
+import { taskOrTicketName } from "../../queue/chain/task-names.ts";
+import { quoteTitle } from "../../clone/tasks/naming.ts";
 import type { StatsDocument } from "../schemas.ts";
 import type { Costs, Shares, Waited } from "./schema.ts";
 

@@ -4,7 +4,7 @@
  *     first submit ── attempts ── last submit ── waiting ── run starts ── check ── run ends ── publishing ── result
  */
 import { groupBy } from "../../../platform/group-by.ts";
-import { HOST } from "../../train/facts.ts";
+import { HOST } from "../../lander/train/facts.ts";
 import { type Attempt, median, sum } from "./attempt.ts";
 import type { Costs, Shares } from "./schema.ts";
 import { explainWaits } from "./waits.ts";

@@ -1,15 +1,15 @@
 /** Converts chain entries to `--json` documents. It imports only types from schemas.ts, to avoid loading it. */
-import { callerFlags } from "../advice/spell.ts";
-import { reportFor } from "./chain/report-commands.ts";
-import type { Oid } from "../git/types.ts";
-import { numberOf, type ResultEntry, type TicketEntry } from "./chain/chain.ts";
-import type { Control } from "./lease/control.ts";
-import { holderOf } from "./lease/held-lock.ts";
-import { REASONS, tipOfResult } from "./lander/result.ts";
-import { flagsOf } from "./outbox/request.ts";
+import { callerFlags } from "../../../advice/spell.ts";
+import { reportFor } from "../../queue/chain/report-commands.ts";
+import type { Oid } from "../../../git/types.ts";
+import { numberOf, type ResultEntry, type TicketEntry } from "../../queue/chain/chain.ts";
+import type { Control } from "../../queue/lease/control.ts";
+import { holderOf } from "../../queue/lease/held-lock.ts";
+import { REASONS, tipOfResult } from "../../lander/loop/result.ts";
+import { flagsOf } from "../../clone/outbox/request.ts";
 import type { ResultDocument, ShowDocument } from "./schemas.ts";
-import type { Snapshot } from "./chain/snapshot.ts";
-import { adviseOnBreakage } from "./train/broken/advice.ts";
+import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import { adviseOnBreakage } from "../../lander/train/broken/advice.ts";
 
 /** The fields which say that a ticket landed without checks. Empty for any other result. */
 export function missingChecks(

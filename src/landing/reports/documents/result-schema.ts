@@ -1,7 +1,7 @@
 /** The schema of a ticket's result, and the field types that other documents share with it. */
 import * as z from "zod/mini";
-import { WHOLE_OID } from "../git/objects/object-format.ts";
-import { breakageSchema, decisionSchema } from "./chain/message-schemas.ts";
+import { WHOLE_OID } from "../../../git/objects/object-format.ts";
+import { breakageSchema, decisionSchema } from "../../queue/chain/message-schemas.ts";
 
 export const oid = z.string().check(z.regex(WHOLE_OID));
 export const nullableOid = z.nullable(oid);

@@ -1,10 +1,10 @@
 /** The `--json` documents of the landing queue: their schemas, exported and printed by `agentq schema`. */
 import * as z from "zod/mini";
-import { decisionSchema } from "./chain/message-schemas.ts";
-import { REPORT_DOCUMENTS } from "./reports/schemas.ts";
+import { decisionSchema } from "../../queue/chain/message-schemas.ts";
+import { REPORT_DOCUMENTS } from "../schemas.ts";
 import { count, nullableOid, oid, paused, resultDocument } from "./result-schema.ts";
 
-export * from "./reports/schemas.ts";
+export * from "../schemas.ts";
 export { type ResultDocument, resultDocument } from "./result-schema.ts";
 
 export const cancelDocument = z.object({

@@ -1,16 +1,16 @@
 /** Builds the status of the queue from one snapshot. */
-import { stateOf } from "./outbox/state.ts";
-import { sentTicket, ticketOf } from "./submit/find-ticket.ts";
-import type { Oid } from "../git/types.ts";
-import { numberOf, type TicketEntry } from "./chain/chain.ts";
-import type { Result } from "./chain/messages.ts";
-import { REASONS } from "./chain/reasons.ts";
-import { type Control, readControl } from "./lease/control.ts";
-import { isRewound, lastLanded, unfinishedPublication } from "./lease/branch-state.ts";
+import { stateOf } from "../../clone/outbox/state.ts";
+import { sentTicket, ticketOf } from "../../clone/enqueue/find-ticket.ts";
+import type { Oid } from "../../../git/types.ts";
+import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
+import type { Result } from "../../queue/chain/messages.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { type Control, readControl } from "../../queue/lease/control.ts";
+import { isRewound, lastLanded, unfinishedPublication } from "../../queue/lease/branch-state.ts";
 import { stateOfTicket } from "./documents.ts";
-import { holderOf } from "./lease/held-lock.ts";
-import { weaveWarning } from "./lease/weave.ts";
-import { ticketsFrom } from "./chain/read-ahead.ts";
+import { holderOf } from "../../queue/lease/held-lock.ts";
+import { weaveWarning } from "../../queue/lease/weave.ts";
+import { ticketsFrom } from "../../queue/chain/read-ahead.ts";
 import {
   branchFailure,
   countWaiting,
@@ -19,19 +19,24 @@ import {
   type RunInProgress,
   runsInProgress,
   typicalDuration,
-} from "./reports/activity.ts";
-import { estimateWaits } from "./reports/estimate.ts";
-import { type Gap, gapAtTip } from "./reports/gaps.ts";
+} from "../activity.ts";
+import { estimateWaits } from "../estimate.ts";
+import { type Gap, gapAtTip } from "../gaps.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
-import { type Queue, readSnapshot, readSnapshotWith, type Snapshot } from "./chain/snapshot.ts";
-import type { SubmissionRecord } from "./outbox/submissions.ts";
-import { earlyResult, findResult, hasResult, newestResult } from "./chain/early.ts";
-import type { Fact } from "./train/facts.ts";
-import { progressInStatus } from "./train/progress.ts";
-import { describeActivity } from "./train/progress-text.ts";
-import { stageOf } from "./train/states.ts";
-import { taskNumberOf } from "./chain/task-names.ts";
-import { readPastStaleTip } from "./lease/stale-tip.ts";
+import {
+  type Queue,
+  readSnapshot,
+  readSnapshotWith,
+  type Snapshot,
+} from "../../queue/chain/snapshot.ts";
+import type { SubmissionRecord } from "../../clone/outbox/submissions.ts";
+import { earlyResult, findResult, hasResult, newestResult } from "../../queue/chain/early.ts";
+import type { Fact } from "../../lander/train/facts.ts";
+import { progressInStatus } from "../../lander/train/progress.ts";
+import { describeActivity } from "../../lander/train/progress-text.ts";
+import { stageOf } from "../../lander/train/states.ts";
+import { taskNumberOf } from "../../queue/chain/task-names.ts";
+import { readPastStaleTip } from "../../queue/lease/stale-tip.ts";
 
 export interface StatusOptions {
   /** Name or url of the remote, without credentials. */
@@ -147,7 +152,7 @@ export async function statusOf(
   const known = { posted, local, running: runs };
   const { train, unfit, finishedRuns } = posted.length + local.length + runs.length === 0
     ? { train: { places: [], facts: [] }, unfit: [], finishedRuns: [] }
-    : await (await import("./reports/train-report.ts"))
+    : await (await import("../train-report.ts"))
       .reportTrain(queue, snapshot, {
         control,
         known,
@@ -156,7 +161,7 @@ export async function statusOf(
       }, signal);
   const submitted = options.submissions.flatMap(({ ticket }) => ticket ?? []);
   const unconfirmedFailures = hasFailure
-    ? await (await import("./reports/unconfirmed.ts")).unconfirmedFailures(
+    ? await (await import("../unconfirmed.ts")).unconfirmedFailures(
       queue,
       train,
       submitted,

@@ -1,6 +1,6 @@
 /** The document of `status --worktrees`, and the summary of a task that it shares with `status`. */
 import * as z from "zod/mini";
-import { count, nullableOid } from "../../result-schema.ts";
+import { count, nullableOid } from "../documents/result-schema.ts";
 
 // cli/fields/status.ts describes the fields.
 export const taskSummary = z.object({

@@ -1,11 +1,11 @@
 /** Reads the current state of a clone's tasks without recording anything. */
-import { WITHDRAWAL } from "../../chain/decisions.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { openQueue, type Queue, type Snapshot } from "../../chain/snapshot.ts";
-import { taskQueueOf } from "../../tasks/events.ts";
-import { shownNumber } from "../../tasks/naming.ts";
-import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
-import { inMemory, type TaskStore } from "../../tasks/store.ts";
+import { WITHDRAWAL } from "../../queue/chain/decisions.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
+import { openQueue, type Queue, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { taskQueueOf } from "../../clone/tasks/events.ts";
+import { shownNumber } from "../../clone/tasks/naming.ts";
+import { mayChange, refreshTasks } from "../../clone/tasks/refresh.ts";
+import { inMemory, type TaskStore } from "../../clone/tasks/store.ts";
 import {
   awaitsApproval,
   isCalledOff,
@@ -14,7 +14,7 @@ import {
   lastTicket,
   type Task,
   taskState,
-} from "../../tasks/task.ts";
+} from "../../clone/tasks/task.ts";
 import type { TaskSummary } from "./schemas.ts";
 
 export interface OpenQueue {

@@ -2,36 +2,41 @@
 import { existsSync, readFileSync, statSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { isAbsolute, join } from "node:path";
-import { spell } from "../../advice/spell.ts";
-import { ERROR_KINDS, isAgentqError } from "../../errors.ts";
-import { openConfig } from "../../git/config/config.ts";
-import { mergeBases } from "../../git/history/history.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { Oid } from "../../git/types.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { readControl } from "../lease/control.ts";
-import { anchorOf, isRewound, lastLanded, unfinishedPublication } from "../lease/branch-state.ts";
-import { newestResult } from "../chain/early.ts";
+import { spell } from "../../../advice/spell.ts";
+import { ERROR_KINDS, isAgentqError } from "../../../errors.ts";
+import { openConfig } from "../../../git/config/config.ts";
+import { mergeBases } from "../../../git/history/history.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { readControl } from "../../queue/lease/control.ts";
+import {
+  anchorOf,
+  isRewound,
+  lastLanded,
+  unfinishedPublication,
+} from "../../queue/lease/branch-state.ts";
+import { newestResult } from "../../queue/chain/early.ts";
 import { type Check, check, failed } from "./check.ts";
-import { assertBranchExists } from "../submit/new-branch.ts";
+import { assertBranchExists } from "../../clone/enqueue/new-branch.ts";
 import {
   type BranchConfig,
   branchConfigAt,
   CONFIG_FILE,
   parseBranchConfig,
-} from "../checks/branch-config.ts";
-import { branchRewound } from "../lander/rewound.ts";
-import { findLocalFiles } from "../checks/local-files.ts";
-import { missingPrograms } from "../setup/programs.ts";
-import { patternWarnings } from "../checks/unmatched-patterns.ts";
-import { missingSandbox } from "../checks/sandbox.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
-import { readingTip } from "../workspace/read-tip.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
-import { isEnabled } from "../checks/requires.ts";
-import { describeOldestRules, howToGetRules } from "../checks/rules-advice.ts";
-import { readPastStaleTip } from "../lease/stale-tip.ts";
+} from "../../settings/branch-config.ts";
+import { branchRewound } from "../../lander/loop/rewound.ts";
+import { findLocalFiles } from "../../checks/checkouts/local-files.ts";
+import { missingPrograms } from "../init/programs.ts";
+import { patternWarnings } from "../../settings/unmatched-patterns.ts";
+import { missingSandbox } from "../../settings/sandbox.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { readingTip } from "../../lander/workspace/read-tip.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { describeOldestRules, howToGetRules } from "../../settings/rules-advice.ts";
+import { readPastStaleTip } from "../../queue/lease/stale-tip.ts";
 
 export interface BranchCheckOptions {
   /** The clone, or null if there is none. Its objects are tried before the origin is asked. */

@@ -1,6 +1,6 @@
 /** The result of one doctor check. */
-import { AgentqError } from "../../errors.ts";
-import { systemError } from "../../platform/system-error.ts";
+import { AgentqError } from "../../../errors.ts";
+import { systemError } from "../../../platform/system-error.ts";
 
 export type CheckStatus = "ok" | "warn" | "fail" | "skip";
 

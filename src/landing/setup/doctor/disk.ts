@@ -1,9 +1,9 @@
 /** Doctor's checks of free space, permissions and noexec mounts. */
 import { accessSync, constants, existsSync, lstatSync, readdirSync } from "node:fs";
 import { dirname, join } from "node:path";
-import type { Repository } from "../../git/repository/repository.ts";
-import { errnoOf } from "../../platform/fs/durable.ts";
-import { freeBytes, freeInodes, isNoexec, probeWriting } from "../../platform/fs/probe.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { errnoOf } from "../../../platform/fs/durable.ts";
+import { freeBytes, freeInodes, isNoexec, probeWriting } from "../../../platform/fs/probe.ts";
 import {
   type CheckoutsPlace,
   checkoutsPlace,
@@ -13,8 +13,8 @@ import {
   isHidden,
   nearest,
   worktreesOf,
-} from "../checks/checkouts.ts";
-import { sharedPrefix } from "../checks/shared-pool.ts";
+} from "../../checks/checkouts/checkouts.ts";
+import { sharedPrefix } from "../../checks/checkouts/shared-pool.ts";
 import { type Check, check } from "./check.ts";
 
 const MIB = 1024 * 1024;

@@ -1,23 +1,23 @@
 /**
  * The checks behind `agentq doctor`. This file tests whether an origin can host a landing queue.
- * `client/doctor/` checks the local side.
+ * `client/commands/doctor/` checks the local side.
  */
-import { spell } from "../../advice/spell.ts";
-import { isAgentqError } from "../../errors.ts";
-import type { Origin } from "../../git/types.ts";
-import { systemClock } from "../../platform/clock.ts";
-import { readControl } from "../lease/control.ts";
+import { spell } from "../../../advice/spell.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Origin } from "../../../git/types.ts";
+import { systemClock } from "../../../platform/clock.ts";
+import { readControl } from "../../queue/lease/control.ts";
 import { type BranchCheckOptions, branchChecks, configForHost } from "./branch.ts";
 import { type Check, check, failed } from "./check.ts";
 import { dryRunCheck } from "./dry-run.ts";
 import { pushCheck, type PushCheckOptions } from "./push.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import type { Caller } from "../hosts/connect.ts";
-import { holderOf } from "../lease/held-lock.ts";
-import type { LanderLiveness } from "../lease/lander-liveness.ts";
-import { lockLost, openQueue, type Queue, type Snapshot } from "../chain/snapshot.ts";
-import { RECENT_ENTRIES, weaveWarning } from "../lease/weave.ts";
-import { refusedOf } from "../status.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import type { Caller } from "../../lander/hosts/connect.ts";
+import { holderOf } from "../../queue/lease/held-lock.ts";
+import type { LanderLiveness } from "../../queue/lease/lander-liveness.ts";
+import { lockLost, openQueue, type Queue, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { RECENT_ENTRIES, weaveWarning } from "../../queue/lease/weave.ts";
+import { refusedOf } from "../../reports/documents/status.ts";
 
 export interface OriginDoctorOptions extends PushCheckOptions, BranchCheckOptions {
   /** False skips the checks that write to the origin. */

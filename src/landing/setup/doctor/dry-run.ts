@@ -1,10 +1,10 @@
 /** Tests write access to the branch and the queue's other refs with a push that moves nothing. */
-import { isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { withCommits } from "../chain/chain-commit.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { withCommits } from "../../queue/chain/chain-commit.ts";
 import { type Check, check, failed } from "./check.ts";
-import { pushRefused } from "../chain/push.ts";
-import type { Queue, Snapshot } from "../chain/snapshot.ts";
+import { pushRefused } from "../../queue/chain/push.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 
 const NAME = "dry-run";
 

@@ -1,12 +1,12 @@
 /** Compares `agentq.json` with the branch's rules on GitHub, GitLab or Gitea, and tests the token. */
-import { commandName } from "../../advice/command.ts";
-import { isAgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { hasStatus } from "../hosts/api.ts";
-import { type Caller, connectHost, findHost } from "../hosts/connect.ts";
-import { type BranchRules, type Host, HOST_NAMES, oneLine } from "../hosts/host.ts";
-import { assertCanPublish } from "../hosts/publisher.ts";
+import { commandName } from "../../../advice/command.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { hasStatus } from "../../lander/hosts/api.ts";
+import { type Caller, connectHost, findHost } from "../../lander/hosts/connect.ts";
+import { type BranchRules, type Host, HOST_NAMES, oneLine } from "../../lander/hosts/host.ts";
+import { assertCanPublish } from "../../lander/hosts/publisher.ts";
 import { type Check, check, failed } from "./check.ts";
 import { pushRuleChecks } from "./push-rules.ts";
 

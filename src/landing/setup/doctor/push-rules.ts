@@ -1,7 +1,7 @@
 /** Warns of the host's rules about commits that a ticket would pass unchecked. */
-import { isAgentqError } from "../../errors.ts";
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { type Host, HOST_NAMES } from "../hosts/host.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { type Host, HOST_NAMES } from "../../lander/hosts/host.ts";
 import { type Check, check } from "./check.ts";
 
 /** Returns no check if the host has no such rules, or does not show them to this account. */

@@ -1,13 +1,13 @@
 /** Tests write access to the origin with a harmless push: another "free" entry on a free lock. */
-import { spell } from "../../advice/spell.ts";
-import type { AgentqError } from "../../errors.ts";
-import type { Oid } from "../../git/types.ts";
-import { type Clock, systemClock } from "../../platform/clock.ts";
-import { lockCommit, readControl } from "../lease/control.ts";
+import { spell } from "../../../advice/spell.ts";
+import type { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
+import { type Clock, systemClock } from "../../../platform/clock.ts";
+import { lockCommit, readControl } from "../../queue/lease/control.ts";
 import { type Check, check, failed } from "./check.ts";
-import { holderOf, REPLICA_AGAIN_MS, REPLICA_MS } from "../lease/held-lock.ts";
-import { faultOf, isTurnedDown, pushOnce, wordsOf } from "../chain/push.ts";
-import { openQueue, type Queue, type Snapshot } from "../chain/snapshot.ts";
+import { holderOf, REPLICA_AGAIN_MS, REPLICA_MS } from "../../queue/lease/held-lock.ts";
+import { faultOf, isTurnedDown, pushOnce, wordsOf } from "../../queue/chain/push.ts";
+import { openQueue, type Queue, type Snapshot } from "../../queue/chain/snapshot.ts";
 
 export interface PushCheckOptions {
   readonly namespace: string;

@@ -1,12 +1,12 @@
 /** Examines what `init` sets up in a work tree: the checks, the instructions and the hook. */
-import { isAgentqError } from "../../errors.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { ignoredPaths } from "../checks/ignored-paths.ts";
-import { examineHook, installedTarget } from "../setup/hook/examine.ts";
-import { lostInstructions, threatsToInstructions } from "../setup/instruction-delivery.ts";
-import { hiddenInstructions } from "../setup/instruction-files.ts";
-import { weakChecksIn } from "../setup/weak-checks.ts";
-import { projectIn } from "../setup/work-tree-project.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { ignoredPaths } from "../../checks/checkouts/ignored-paths.ts";
+import { examineHook, installedTarget } from "../init/hook/examine.ts";
+import { lostInstructions, threatsToInstructions } from "../init/instruction-delivery.ts";
+import { hiddenInstructions } from "../init/instruction-files.ts";
+import { weakChecksIn } from "../init/weak-checks.ts";
+import { projectIn } from "../init/work-tree-project.ts";
 import { type Check, check } from "./check.ts";
 
 /** @param readOnly a hook can do anything, so it is then not run */

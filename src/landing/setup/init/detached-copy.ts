@@ -1,10 +1,10 @@
 /** Recognizes what cloud agents often get: a copy of a project that uses agentq, without its remote. */
 import fs from "node:fs";
-import { isAgentqError } from "../../errors.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { PULL_REQUEST_ROUTE } from "../chain/pull-request-route.ts";
-import { branchConfigEntry, CONFIG_FILE } from "../checks/branch-config.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { PULL_REQUEST_ROUTE } from "../../queue/chain/pull-request-route.ts";
+import { branchConfigEntry, CONFIG_FILE } from "../../settings/branch-config.ts";
 import { localOriginPath } from "./local-origin.ts";
 
 export const DETACHED_COPY_ADVICE: string =

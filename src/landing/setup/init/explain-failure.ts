@@ -1,10 +1,10 @@
 /** Suggests why the checks failed in `init --try` or in a set-up, from what differs between the clone and a clean checkout. */
 import fs from "node:fs";
 import { join } from "node:path";
-import { type BranchConfig, CONFIG_FILE } from "../checks/branch-config.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
-import type { IsIgnored } from "../checks/ignored-paths.ts";
-import type { StepResult } from "../runs/step-schema.ts";
+import { type BranchConfig, CONFIG_FILE } from "../../settings/branch-config.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
+import type { IsIgnored } from "../../checks/checkouts/ignored-paths.ts";
+import type { StepResult } from "../../checks/runs/step-schema.ts";
 import type { DetectedCheck, DetectedCommand } from "./entries.ts";
 import { missingPrograms } from "./programs.ts";
 

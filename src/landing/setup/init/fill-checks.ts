@@ -1,9 +1,9 @@
 /** Adds checks to an `agentq.json` that has none. Its comments and its other settings stay. */
 import { Buffer } from "node:buffer";
 import { applyEdits, modify, parse } from "jsonc-parser";
-import { isAgentqError } from "../../errors.ts";
-import { decodeSavedText } from "../../platform/text.ts";
-import { parseBranchConfig } from "../checks/branch-config.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { decodeSavedText } from "../../../platform/text.ts";
+import { parseBranchConfig } from "../../settings/branch-config.ts";
 import type { InitialSettings } from "./initial-settings.ts";
 import type { Layout } from "./layout.ts";
 import { settingsText } from "./settings-text.ts";

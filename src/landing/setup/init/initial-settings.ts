@@ -1,5 +1,5 @@
 /** Combines what `init` detects in the project with what the host requires of the branch. */
-import type { HostedSettings } from "../hosts/suggest.ts";
+import type { HostedSettings } from "../../lander/hosts/suggest.ts";
 import type { DetectedSettings } from "./detect.ts";
 
 type HostedCheck = NonNullable<HostedSettings["check"]>;

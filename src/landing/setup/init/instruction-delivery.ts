@@ -5,9 +5,9 @@
 import fs from "node:fs";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import process from "node:process";
-import { spell } from "../../advice/spell.ts";
-import { isReadOnly } from "../../platform/fs/read-only.ts";
-import { isInstalled } from "../checks/sandbox.ts";
+import { spell } from "../../../advice/spell.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import { isInstalled } from "../../settings/sandbox.ts";
 import { SECTION_MARKER, SKILL_FILE } from "./instructions.ts";
 import { joinPath, type Project } from "./project.ts";
 import { isInside } from "./saved-file.ts";

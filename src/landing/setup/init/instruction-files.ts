@@ -7,7 +7,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join, posix } from "node:path";
-import { spell } from "../../advice/spell.ts";
+import { spell } from "../../../advice/spell.ts";
 import { CLAUDE_IMPORT, type Instructions, SECTION_MARKER } from "./instructions.ts";
 import { listPaths, pathWithin, type Project } from "./project.ts";
 import type { Weakness } from "./weak-checks.ts";

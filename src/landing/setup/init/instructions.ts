@@ -1,5 +1,5 @@
 /** The texts with which `init` teaches an agent to use the queue. They pass Prettier's defaults, which would pad tables. */
-import type { HostKind } from "../hosts/host.ts";
+import type { HostKind } from "../../lander/hosts/host.ts";
 
 /** Marks the section in AGENTS.md, so that `init` adds it only once. */
 export const SECTION_MARKER = "<!-- agentq -->";

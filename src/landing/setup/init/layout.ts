@@ -1,5 +1,5 @@
 /** Finds out how the project's formatter lays out a file. It reads the settings as text, and runs none. */
-import { pathMatcher } from "../checks/path-patterns.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
 import type { Project } from "./project.ts";
 
 export interface Layout {

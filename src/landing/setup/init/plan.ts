@@ -1,8 +1,8 @@
 /**
  * Turns a project's packages and its CI into settings. Installing becomes `setup`, unless it must be part of every run.
  */
-import { groupBy } from "../../platform/group-by.ts";
-import type { Regenerate, Setup } from "../checks/branch-config.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import type { Regenerate, Setup } from "../../settings/branch-config.ts";
 import { adoptCi, type Adoption, type CiUse } from "./ci/adopt.ts";
 import { unsetVariables } from "./ci/job-details.ts";
 import type { Ci } from "./ci/steps.ts";

@@ -1,6 +1,6 @@
 /** Finds the programs that the commands in `agentq.json` name and this machine lacks. It runs nothing. */
-import type { BranchConfig } from "../checks/branch-config.ts";
-import { isInstalled } from "../checks/sandbox.ts";
+import type { BranchConfig } from "../../settings/branch-config.ts";
+import { isInstalled } from "../../settings/sandbox.ts";
 import { readCommands } from "./shell.ts";
 
 const BUILT_IN =

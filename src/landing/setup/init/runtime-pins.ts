@@ -1,8 +1,8 @@
 /** The files that choose the version of a runtime. What one version installed may not work with another. */
 import { posix } from "node:path";
-import { byteString } from "../../platform/fs/path-bytes.ts";
-import { CONFIG_FILE, type Setup } from "../checks/branch-config.ts";
-import { pathMatcher } from "../checks/path-patterns.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
+import { CONFIG_FILE, type Setup } from "../../settings/branch-config.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
 import { joinPath, type Project } from "./project.ts";
 import { reach } from "./reach.ts";
 import { readCommands, type ShellCommand } from "./shell.ts";

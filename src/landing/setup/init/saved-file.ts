@@ -2,9 +2,9 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { dirname, join, relative, sep } from "node:path";
-import { ioError, writingTo } from "../../platform/fs/durable.ts";
-import { decodeSavedText } from "../../platform/text.ts";
-import { CONFIG_FILE } from "../checks/branch-config.ts";
+import { ioError, writingTo } from "../../../platform/fs/durable.ts";
+import { decodeSavedText } from "../../../platform/text.ts";
+import { CONFIG_FILE } from "../../settings/branch-config.ts";
 import { withChecks } from "./fill-checks.ts";
 import type { InitialSettings } from "./initial-settings.ts";
 import { SECTION_MARKER } from "./instructions.ts";

@@ -1,6 +1,6 @@
 /** The `--json` documents of `init` and `try`. */
 import * as z from "zod/mini";
-import { nullableOid, oid } from "../result-schema.ts";
+import { nullableOid, oid } from "../../reports/documents/result-schema.ts";
 import { KINDS } from "./kinds.ts";
 import { trial } from "./trial-schema.ts";
 

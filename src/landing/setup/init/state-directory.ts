@@ -1,8 +1,8 @@
 /** Prepares a state directory in an unusual place: in a working tree, or where the home directory is read-only. */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { nodeOs } from "../../platform/builtins.ts";
-import { isReadOnly } from "../../platform/fs/read-only.ts";
+import { nodeOs } from "../../../platform/builtins.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
 
 /**
  * The first writable one of `usual`, a directory in the clone's `.git`, and one in the temporary directory.

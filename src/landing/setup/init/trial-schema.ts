@@ -1,6 +1,6 @@
 /** What `init --try` adds to the document of `init`. */
 import * as z from "zod/mini";
-import { stepResult } from "../runs/step-schema.ts";
+import { stepResult } from "../../checks/runs/step-schema.ts";
 
 export const trial = z.object({
   outcome: z.enum(["passed", "failed", "unchecked"]),

@@ -2,12 +2,12 @@
  * A workspace expects the origin to have the candidate. `try` pushes nothing, so where the workspace
  * uses a private repository, as for a shallow clone, the candidate has to be copied into that.
  */
-import { enumerate } from "../../git/history/enumerate.ts";
-import { isAncestor } from "../../git/history/history.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import type { ObjectReader, Oid, Origin } from "../../git/types.ts";
-import { createWorkingObjects } from "../storage/working-objects.ts";
+import { enumerate } from "../../../git/history/enumerate.ts";
+import { isAncestor } from "../../../git/history/history.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
+import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
 
 interface Unpushed {
   readonly clone: Repository;

@@ -1,6 +1,6 @@
 /** Finds the tests of a project that no check runs. It reads commands and file names, and only ever leads to a warning. */
 import { posix } from "node:path";
-import { groupBy } from "../../platform/group-by.ts";
+import { groupBy } from "../../../platform/group-by.ts";
 import { cmake } from "./ecosystems/compiled.ts";
 import { inFolder, NO_TESTS } from "./ecosystems/ecosystem.ts";
 import { findPackages, type FoundPackage, isRunBy } from "./ecosystems/find-packages.ts";

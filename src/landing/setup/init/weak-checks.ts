@@ -1,7 +1,7 @@
 /** Finds checks that prove less than they seem to. It reads their commands, and only ever leads to a warning. */
 import { Buffer } from "node:buffer";
-import { isAgentqError } from "../../errors.ts";
-import { type BranchConfig, CONFIG_FILE, parseBranchConfig } from "../checks/branch-config.ts";
+import { isAgentqError } from "../../../errors.ts";
+import { type BranchConfig, CONFIG_FILE, parseBranchConfig } from "../../settings/branch-config.ts";
 import { allowedFocus } from "./focused-tests.ts";
 import { inWholeRun } from "./probes/spelling.ts";
 import type { Project } from "./project.ts";

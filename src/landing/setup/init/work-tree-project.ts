@@ -2,8 +2,8 @@
 import type { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { decodeSavedText } from "../../platform/text.ts";
-import type { IsIgnored } from "../checks/ignored-paths.ts";
+import { decodeSavedText } from "../../../platform/text.ts";
+import type { IsIgnored } from "../../checks/checkouts/ignored-paths.ts";
 import { joinPath, type Project } from "./project.ts";
 
 /** Larger files are neither read nor changed. */

@@ -1,9 +1,9 @@
 /** The Actions workflow that `init --workflow` writes. It runs `land --label`. */
-import { AgentqError } from "../../errors.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import { WORKFLOW_LABEL } from "../chain/pull-request-route.ts";
-import { eventsThatStart, parseWorkflow } from "../hosts/expected/workflows.ts";
-import { type HostKind, LANDER_WORKFLOW, PERMISSIONS } from "../hosts/host.ts";
+import { AgentqError } from "../../../errors.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import { WORKFLOW_LABEL } from "../../queue/chain/pull-request-route.ts";
+import { eventsThatStart, parseWorkflow } from "../../lander/hosts/expected/workflows.ts";
+import { type HostKind, LANDER_WORKFLOW, PERMISSIONS } from "../../lander/hosts/host.ts";
 import { adoptCi } from "./ci/adopt.ts";
 import { readCi } from "./ci/steps.ts";
 import { findPackages } from "./ecosystems/find-packages.ts";

@@ -1,12 +1,12 @@
 /** Finds the commits that reached the branch without a ticket. They lie between one landing and the base of the next. */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { type CommitReader, commitsBetween, isAncestor } from "../../../git/history/history.ts";
-import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
-import type { Oid } from "../../../git/types.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { type CommitReader, commitsBetween, isAncestor } from "../../../../git/history/history.ts";
+import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
-import type { Gap } from "../../reports/gaps.ts";
-import type { Bypassed } from "../../reports/schemas.ts";
+import type { Gap } from "../../../reports/gaps.ts";
+import type { Bypassed } from "../../../reports/schemas.ts";
 import { authorName } from "./find.ts";
 
 const MAX_LISTED = 100;
@@ -59,8 +59,8 @@ async function read(
   if (direct) return listKept(direct);
   const { objects: store } = await repositoryWith(context, session, [tip]);
   if (store.depth === undefined) return listKept(store);
-  const { fetchKept } = await import("../../integrate/provenance/landed.ts");
-  const { createWorkingObjects } = await import("../../storage/working-objects.ts");
+  const { fetchKept } = await import("../../../lander/integrate/provenance/landed.ts");
+  const { createWorkingObjects } = await import("../../../queue/objects/working-objects.ts");
   const objects = createWorkingObjects(origin, store);
   await fetchKept(objects, gaps.flatMap(({ after, upTo }) => [after, upTo]), signal);
   return await objects.withLazyFetch(() => listKept(objects), signal);

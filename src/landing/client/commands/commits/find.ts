@@ -1,16 +1,16 @@
 /** Finds the commit that the argument of `show` or `revert` names. */
 import { Buffer } from "node:buffer";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
-import { resolveCommit } from "../../../git/refs/revision.ts";
-import type { Oid } from "../../../git/types.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import { resolveCommit } from "../../../../git/refs/revision.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, repositoryWith, workingRepository } from "../../call/session.ts";
-import { numberOf } from "../../chain/chain.ts";
-import type { Result } from "../../chain/messages.ts";
-import { unknownTicket } from "../../chain/snapshot.ts";
-import { resultPages } from "../../reports/history.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import type { Result } from "../../../queue/chain/messages.ts";
+import { unknownTicket } from "../../../queue/chain/snapshot.ts";
+import { resultPages } from "../../../reports/history.ts";
 
 export interface FoundCommit {
   readonly commit: Oid;

@@ -1,18 +1,18 @@
 /** The change of a commit or a ticket, for `show --patch` and `approve`. */
 import { Buffer } from "node:buffer";
-import { expandTree } from "../../../git/index/tree-leaves.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
-import { isEmptyTree } from "../../../git/objects/object-format.ts";
-import type { Oid } from "../../../git/types.ts";
+import { expandTree } from "../../../../git/index/tree-leaves.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
+import { isEmptyTree } from "../../../../git/objects/object-format.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
-import { createWorkingObjects } from "../../storage/working-objects.ts";
-import { diffFiles } from "../../working-copy/diff.ts";
+import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
+import { diffFiles } from "../../../clone/working-copy/diff.ts";
 import { type Fork, forkOf } from "./unlanded.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { mergeOptionsAt, summaryOf } from "../../integrate/provenance/commits.ts";
-import { scratchCommit } from "../../integrate/provenance/replay.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { scratchCommit } from "../../../lander/integrate/provenance/replay.ts";
 
 /** What `commit` has changed since it left the history of `base` and of the commits `below`, as a unified diff. */
 export async function patchSince(

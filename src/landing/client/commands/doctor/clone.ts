@@ -1,42 +1,42 @@
 /** Doctor's checks of the clone: whether it is readable, can submit, and lacks anything that checks need. */
 import { existsSync, lstatSync, readFileSync } from "node:fs";
 import { dirname, join } from "node:path";
-import { spell } from "../../../advice/spell.ts";
-import { ERROR_KINDS, isAgentqError } from "../../../errors.ts";
-import { enumerate } from "../../../git/history/enumerate.ts";
-import { readSparseIndex } from "../../../git/index/index-file.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { ERROR_KINDS, isAgentqError } from "../../../../errors.ts";
+import { enumerate } from "../../../../git/history/enumerate.ts";
+import { readSparseIndex } from "../../../../git/index/index-file.ts";
 import {
   hasHalfWrittenMerge,
   refuseCommittedHalf,
-} from "../../../git/merge-state/in-progress-journal.ts";
-import { operationInProgress } from "../../../git/merge-state/operation.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { promisorOf } from "../../../git/objects/missing-blobs.ts";
-import { quotePath } from "../../../git/paths/path-quote.ts";
-import { sparseMatcher } from "../../../git/paths/sparse.ts";
-import { refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { filterDoubt } from "../../../git/worktree/status.ts";
-import { workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
-import { environmentWarnings } from "../../checks/environment-warnings.ts";
-import { type FetchedContent, fetchedContent } from "../../checks/fetched-content.ts";
-import { hookPlace } from "../../setup/hook/place.ts";
-import { isPushHook } from "../../setup/hook/script.ts";
-import { isInstalled } from "../../checks/sandbox.ts";
+} from "../../../../git/merge-state/in-progress-journal.ts";
+import { operationInProgress } from "../../../../git/merge-state/operation.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { promisorOf } from "../../../../git/objects/missing-blobs.ts";
+import { quotePath } from "../../../../git/paths/path-quote.ts";
+import { sparseMatcher } from "../../../../git/paths/sparse.ts";
+import { refuseMarkedBare } from "../../../../git/repository/marked-bare.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { filterDoubt } from "../../../../git/worktree/status.ts";
+import { workTreeFiles } from "../../../../git/worktree/work-tree-settings.ts";
+import { branchConfigAt } from "../../../settings/branch-config.ts";
+import { environmentWarnings } from "../../../checks/checkouts/environment-warnings.ts";
+import { type FetchedContent, fetchedContent } from "../../../checks/checkouts/fetched-content.ts";
+import { hookPlace } from "../../../setup/init/hook/place.ts";
+import { isPushHook } from "../../../setup/init/hook/script.ts";
+import { isInstalled } from "../../../settings/sandbox.ts";
 import { checkedOutChanges } from "../../submission/prepare/candidate.ts";
 import type { Context, FoundClone } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
-import { orElse } from "../../tasks/holdings.ts";
-import { lfsStore } from "../../submit/before-push.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
+import { lfsStore } from "../../../clone/enqueue/before-push.ts";
 import {
   adviceOnSubmodule,
   describeSubmoduleWork,
   uncommittedWork,
-} from "../../working-copy/uncommitted.ts";
-import { type Check, check, failed } from "../../doctor/check.ts";
-import { cloneDiskChecks } from "../../doctor/disk.ts";
+} from "../../../clone/working-copy/uncommitted.ts";
+import { type Check, check, failed } from "../../../setup/doctor/check.ts";
+import { cloneDiskChecks } from "../../../setup/doctor/disk.ts";
 
 /** The first result is always the `clone` check, which fails if the repository cannot be read. */
 export function cloneChecks(context: Context, { repository, problem }: FoundClone): Check[] {

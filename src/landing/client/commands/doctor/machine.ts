@@ -1,11 +1,11 @@
 /** Doctor's checks of the runtime, the shell and the state directory. */
-import { spell } from "../../../advice/spell.ts";
-import manifest from "../../../../package.json" with { type: "json" };
-import { isAgentqError } from "../../../errors.ts";
-import { probeDirectory, runtimeName } from "../../../platform/fs/probe.ts";
-import { assertUsableUmask } from "../../../platform/fs/umask.ts";
-import { findShell } from "../../../platform/process/shell.ts";
-import { openStore, standingLock } from "../../../store/mod.ts";
+import { spell } from "../../../../advice/spell.ts";
+import manifest from "../../../../../package.json" with { type: "json" };
+import { isAgentqError } from "../../../../errors.ts";
+import { probeDirectory, runtimeName } from "../../../../platform/fs/probe.ts";
+import { assertUsableUmask } from "../../../../platform/fs/umask.ts";
+import { findShell } from "../../../../platform/process/shell.ts";
+import { openStore, standingLock } from "../../../../store/mod.ts";
 import type { Context } from "../../call/context.ts";
 import { describeUndelivered, waitsHere } from "../../submission/deliver/warnings.ts";
 import { cloneHere } from "../../call/session.ts";
@@ -14,9 +14,9 @@ import {
   type SubmissionRecord,
   submissionsDirectory,
   withRemedy,
-} from "../../outbox/submissions.ts";
-import { type Check, check, failed } from "../../doctor/check.ts";
-import { execCheck, spaceCheck } from "../../doctor/disk.ts";
+} from "../../../clone/outbox/submissions.ts";
+import { type Check, check, failed } from "../../../setup/doctor/check.ts";
+import { execCheck, spaceCheck } from "../../../setup/doctor/disk.ts";
 
 function machineChecks(stateDirectory: string): Check[] {
   const probe = probeDirectory(stateDirectory);

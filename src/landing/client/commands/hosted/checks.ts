@@ -1,17 +1,17 @@
 /** Asks the host about its checks, for `try` and `show --log`. */
-import { commandName } from "../../../advice/command.ts";
-import { isAgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
+import { commandName } from "../../../../advice/command.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
 import {
   type BranchConfig,
   branchConfigAt,
   DEFAULT_CONFIG,
   type HostedConfig,
-} from "../../checks/branch-config.ts";
-import { connectHost } from "../../hosts/connect.ts";
-import { HOST_NAMES, oneLine } from "../../hosts/host.ts";
-import { jobLogs } from "../../hosts/logs.ts";
-import { readingTip } from "../../workspace/read-tip.ts";
+} from "../../../settings/branch-config.ts";
+import { connectHost } from "../../../lander/hosts/connect.ts";
+import { HOST_NAMES, oneLine } from "../../../lander/hosts/host.ts";
+import { jobLogs } from "../../../lander/hosts/logs.ts";
+import { readingTip } from "../../../lander/workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 

@@ -1,11 +1,11 @@
 /** Reads the host's jobs for `status`. */
-import { isAgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import type { Queue } from "../../chain/snapshot.ts";
-import { branchConfigAt, type HostedConfig } from "../../checks/branch-config.ts";
-import type { Host } from "../../hosts/host.ts";
-import type { StagedJobs } from "../../hosts/overview.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
+import { branchConfigAt, type HostedConfig } from "../../../settings/branch-config.ts";
+import type { Host } from "../../../lander/hosts/host.ts";
+import type { StagedJobs } from "../../../lander/hosts/overview.ts";
 import type { Context } from "../../call/context.ts";
 
 const TIMEOUT_MS = 15_000;
@@ -40,7 +40,7 @@ export function jobsReader(context: Context, queue: Queue): (tip: Oid | null) =>
   async function read(hosted: HostedConfig | null): Promise<Answer> {
     const signal = AbortSignal.any([context.signal, AbortSignal.timeout(TIMEOUT_MS)]);
     async function connect() {
-      const { connectHost } = await import("../../hosts/connect.ts");
+      const { connectHost } = await import("../../../lander/hosts/connect.ts");
       host ??= await connectHost(context, queue.names.branchName, hosted?.host);
       if (performance.now() >= rules.due) {
         rules = { checks: (await host.rules(signal)).checks, due: performance.now() + RULES_MS };
@@ -48,7 +48,7 @@ export function jobsReader(context: Context, queue: Queue): (tip: Oid | null) =>
       return { host, required: [...new Set([...hosted?.checks ?? [], ...rules.checks])] };
     }
     try {
-      const { stagedJobs } = await import("../../hosts/overview.ts");
+      const { stagedJobs } = await import("../../../lander/hosts/overview.ts");
       return { staged: await stagedJobs(queue, connect, signal) };
     } catch (error) {
       if (context.signal.aborted || !signal.aborted && !isAgentqError(error)) throw error;

@@ -1,14 +1,19 @@
 /** Opens a pull request for a revert, on a branch where only approved pull requests land. */
-import { commandName } from "../../../advice/command.ts";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
-import type { Oid } from "../../../git/types.ts";
-import { connectHost } from "../../hosts/connect.ts";
-import { type Host, oneLine, type PullRequest, takesOnlyApproved } from "../../hosts/host.ts";
-import { branchRef } from "../../hosts/stage-refs.ts";
-import { moveRefs } from "../../hosts/target.ts";
-import type { SubmitRequest } from "../../submit/submit-request.ts";
+import { commandName } from "../../../../advice/command.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { connectHost } from "../../../lander/hosts/connect.ts";
+import {
+  type Host,
+  oneLine,
+  type PullRequest,
+  takesOnlyApproved,
+} from "../../../lander/hosts/host.ts";
+import { branchRef } from "../../../lander/hosts/stage-refs.ts";
+import { moveRefs } from "../../../lander/hosts/target.ts";
+import type { SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
 import type { Context } from "../../call/context.ts";
 import { guardRequest } from "../../submission/admit/guard.ts";
 import type { LandingSession } from "../../call/session.ts";

@@ -1,14 +1,14 @@
 /** Reads back the checks of `agentq.json` once `init` has written or kept it. */
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
-import { spell } from "../../../advice/spell.ts";
-import { isAgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { CONFIG_FILE, configProblem, parseBranchConfig } from "../../checks/branch-config.ts";
-import type { HostedSettings } from "../../hosts/suggest.ts";
-import type { InitialSettings } from "../../setup/initial-settings.ts";
-import type { InitDocument } from "../../setup/schemas.ts";
-import { readFile } from "../../setup/work-tree-project.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { CONFIG_FILE, configProblem, parseBranchConfig } from "../../../settings/branch-config.ts";
+import type { HostedSettings } from "../../../lander/hosts/suggest.ts";
+import type { InitialSettings } from "../../../setup/init/initial-settings.ts";
+import type { InitDocument } from "../../../setup/init/schemas.ts";
+import { readFile } from "../../../setup/init/work-tree-project.ts";
 
 /** The checks that the file has now. Warns if they are not what the user would expect. */
 export function requiredChecks(

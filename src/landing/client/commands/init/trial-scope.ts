@@ -1,10 +1,10 @@
 /** Narrows `init --try` to some checks or test files. A choice that would run nothing is an error, because it would pass. */
 import process from "node:process";
-import { AgentqError } from "../../../errors.ts";
-import { CONFIG_FILE } from "../../checks/branch-config.ts";
-import type { Check } from "../../checks/types.ts";
-import { isTracked } from "../../runs/failed-files.ts";
-import { testFileOf } from "../../runs/failure-names.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { CONFIG_FILE } from "../../../settings/branch-config.ts";
+import type { Check } from "../../../settings/types.ts";
+import { isTracked } from "../../../checks/runs/failed-files.ts";
+import { testFileOf } from "../../../checks/runs/failure-names.ts";
 
 /** @throws `usage` */
 export function matchingChecks<T extends Check>(checks: T[], only: string | undefined): T[] {

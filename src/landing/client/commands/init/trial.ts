@@ -1,47 +1,47 @@
 /** `init --try`: runs the checks of the work tree's `agentq.json` as a lander would, but without a merge. */
 import { join } from "node:path";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { readIndex } from "../../../git/index/index-file.ts";
-import { expandTree } from "../../../git/index/tree-leaves.ts";
-import { writeTree } from "../../../git/index/write-tree.ts";
-import { serializeCommit } from "../../../git/objects/commit.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { headTree } from "../../../git/worktree/status.ts";
-import { pipesPrepared, preparePipes } from "../../../platform/process/pipes.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { readIndex } from "../../../../git/index/index-file.ts";
+import { expandTree } from "../../../../git/index/tree-leaves.ts";
+import { writeTree } from "../../../../git/index/write-tree.ts";
+import { serializeCommit } from "../../../../git/objects/commit.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { headTree } from "../../../../git/worktree/status.ts";
+import { pipesPrepared, preparePipes } from "../../../../platform/process/pipes.ts";
 import type { Context } from "../../call/context.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { landerOptions } from "../../call/options.ts";
 import { openSession, recentRepository, stateOrNull } from "../../call/session.ts";
-import { numberOf, type TicketEntry } from "../../chain/chain.ts";
-import { NO_TIP } from "../../chain/messages.ts";
+import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { NO_TIP } from "../../../queue/chain/messages.ts";
 import {
   type BranchConfig,
   CONFIG_FILE,
   configProblem,
   readBranchConfig,
-} from "../../checks/branch-config.ts";
-import { listChecks } from "../../checks/check-list.ts";
-import { checkoutsPlace, realPath } from "../../checks/checkouts.ts";
-import type { Check } from "../../checks/types.ts";
-import { ONLY_RECENT } from "../../runs/labels.ts";
-import type { LocalRunner } from "../../runs/runner.ts";
-import { readCi } from "../../setup/ci/steps.ts";
-import type { DetectedCheck } from "../../setup/entries.ts";
+} from "../../../settings/branch-config.ts";
+import { listChecks } from "../../../settings/check-list.ts";
+import { checkoutsPlace, realPath } from "../../../checks/checkouts/checkouts.ts";
+import type { Check } from "../../../settings/types.ts";
+import { ONLY_RECENT } from "../../../checks/runs/labels.ts";
+import type { LocalRunner } from "../../../checks/runs/runner.ts";
+import { readCi } from "../../../setup/init/ci/steps.ts";
+import type { DetectedCheck } from "../../../setup/init/entries.ts";
 import {
   explainFailure,
   explainHiddenFolder,
   type FailedCommand,
   type FailedTrial,
-} from "../../setup/explain-failure.ts";
-import { planChecks } from "../../setup/plan.ts";
-import { inWholeRun } from "../../setup/probes/spelling.ts";
-import type { InitDocument } from "../../setup/schemas.ts";
-import { copyUnpushed } from "../../setup/unpushed.ts";
-import { projectIn } from "../../setup/work-tree-project.ts";
-import { collectChanges } from "../../working-copy/changes.ts";
-import { openWorkingCopy } from "../../working-copy/state.ts";
+} from "../../../setup/init/explain-failure.ts";
+import { planChecks } from "../../../setup/init/plan.ts";
+import { inWholeRun } from "../../../setup/init/probes/spelling.ts";
+import type { InitDocument } from "../../../setup/init/schemas.ts";
+import { copyUnpushed } from "../../../setup/init/unpushed.ts";
+import { projectIn } from "../../../setup/init/work-tree-project.ts";
+import { collectChanges } from "../../../clone/working-copy/changes.ts";
+import { openWorkingCopy } from "../../../clone/working-copy/state.ts";
 import { matchingChecks, namedTests } from "./trial-scope.ts";
 
 const SLOW_RUN_MS = 90_000;

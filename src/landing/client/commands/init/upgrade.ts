@@ -2,25 +2,25 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { hashObject } from "../../../git/objects/oid.ts";
-import { writingTo } from "../../../platform/fs/durable.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { hashObject } from "../../../../git/objects/oid.ts";
+import { writingTo } from "../../../../platform/fs/durable.ts";
 import type { Context } from "../../call/context.ts";
-import { CONFIG_FILE, configProblem, parseBranchConfig } from "../../checks/branch-config.ts";
-import { servicesOnTip } from "../../hosts/suggest.ts";
-import { SECTION_MARKER } from "../../setup/instructions.ts";
-import { isInside, savedText } from "../../setup/saved-file.ts";
-import type { InitDocument } from "../../setup/schemas.ts";
-import { upgradeInstructions } from "../../setup/upgrade/instructions.ts";
+import { CONFIG_FILE, configProblem, parseBranchConfig } from "../../../settings/branch-config.ts";
+import { servicesOnTip } from "../../../lander/hosts/suggest.ts";
+import { SECTION_MARKER } from "../../../setup/init/instructions.ts";
+import { isInside, savedText } from "../../../setup/init/saved-file.ts";
+import type { InitDocument } from "../../../setup/init/schemas.ts";
+import { upgradeInstructions } from "../../../setup/init/upgrade/instructions.ts";
 import {
   hostOfUnnamedServices,
   type Upgraded,
   upgradeSettings,
-} from "../../setup/upgrade/settings.ts";
-import { readFile } from "../../setup/work-tree-project.ts";
-import { diffText } from "../../working-copy/file-diff.ts";
-import { patchOf } from "../../working-copy/patch.ts";
+} from "../../../setup/init/upgrade/settings.ts";
+import { readFile } from "../../../setup/init/work-tree-project.ts";
+import { diffText } from "../../../clone/working-copy/file-diff.ts";
+import { patchOf } from "../../../clone/working-copy/patch.ts";
 
 const SECTIONS = ["AGENTS.md", "CLAUDE.md", ".claude/CLAUDE.md", "GEMINI.md"];
 const SKILLS = [".agents", ".claude"].map((folder) => `${folder}/skills/agentq/SKILL.md`);

@@ -1,10 +1,10 @@
 /** The comments that tell a pull request's author what became of a head. */
 import { stripVTControlCharacters } from "node:util";
-import type { AgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { withoutSecrets } from "../../../secrets/redactor.ts";
+import type { AgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { withoutSecrets } from "../../../../secrets/redactor.ts";
 
 /** How many characters of a long text's start and end are kept. */
 const KEPT = 4000;

@@ -5,13 +5,13 @@
  *
  * records.ts keeps in the origin what has been done, so landers may overlap, die and start again.
  */
-import { type AgentqError, isAgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { systemClock } from "../../../platform/clock.ts";
-import { readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
-import { connectHost } from "../../hosts/connect.ts";
-import { hasLabel } from "../../hosts/host.ts";
-import { type LandEnd, landQueue } from "../../lander/land-queue.ts";
+import { type AgentqError, isAgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { systemClock } from "../../../../platform/clock.ts";
+import { readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import { connectHost } from "../../../lander/hosts/connect.ts";
+import { hasLabel } from "../../../lander/hosts/host.ts";
+import { type LandEnd, landQueue } from "../../../lander/loop/land-queue.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, workingRepository } from "../../call/session.ts";
 import { withNewSnapshot } from "../../submission/sharing/lookup.ts";

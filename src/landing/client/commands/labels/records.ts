@@ -10,13 +10,13 @@
 import { Buffer } from "node:buffer";
 import { randomUUID } from "node:crypto";
 import * as z from "zod/mini";
-import { AgentqError } from "../../../errors.ts";
-import type { Oid, RefUpdate } from "../../../git/types.ts";
-import { formatOf, OID_PATTERN } from "../../../git/objects/object-format.ts";
-import { chainCommit, type NewCommit } from "../../chain/chain-commit.ts";
-import { count } from "../../chain/message-schemas.ts";
-import { pushOnce } from "../../chain/push.ts";
-import type { Queue } from "../../chain/snapshot.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Oid, RefUpdate } from "../../../../git/types.ts";
+import { formatOf, OID_PATTERN } from "../../../../git/objects/object-format.ts";
+import { chainCommit, type NewCommit } from "../../../queue/chain/chain-commit.ts";
+import { count } from "../../../queue/chain/message-schemas.ts";
+import { pushOnce } from "../../../queue/chain/push.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
 
 const RECORD_NAME = new RegExp(String.raw`^(\d{1,15})-(${OID_PATTERN})$`);
 

@@ -1,15 +1,15 @@
 /** Comments on a labelled pull request when its ticket has a result, whichever lander decided it. */
-import { reportFor } from "../../chain/report-commands.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { findResult } from "../../chain/early.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
-import { documentOfResult } from "../../documents.ts";
-import { PULL_REFUSED, WITHDRAWN } from "../../hosts/admission.ts";
-import type { Host } from "../../hosts/host.ts";
-import { readHeads } from "../../hosts/stage-refs.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import { reportFor } from "../../../queue/chain/report-commands.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
+import { documentOfResult } from "../../../reports/documents/documents.ts";
+import { PULL_REFUSED, WITHDRAWN } from "../../../lander/hosts/admission.ts";
+import type { Host } from "../../../lander/hosts/host.ts";
+import { readHeads } from "../../../lander/hosts/stage-refs.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { type NextStep, resultComment } from "./comment.ts";

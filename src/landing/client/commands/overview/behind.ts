@@ -1,12 +1,12 @@
 /** Tells `status` whether the worktree lacks commits of the branch that it works for. It fetches nothing. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { isAncestor } from "../../../git/history/history.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { isAgentqError } from "../../../errors.ts";
-import type { Input } from "../../../platform/fs/inputs.ts";
-import type { Queue } from "../../chain/snapshot.ts";
+import { isAncestor } from "../../../../git/history/history.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Input } from "../../../../platform/fs/inputs.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
 
 export interface Lag {
   readonly isBehind: boolean;
@@ -35,10 +35,10 @@ export async function lagOfWorktree(
     if (existsSync(merging)) return { isBehind: false, inputs };
 
     const { currentLine, lastSeenTip, trackedBy } = await import(
-      "../../working-copy/switch/lines.ts"
+      "../../../clone/working-copy/switch/lines.ts"
     );
-    const { notesPath, readNotes } = await import("../../working-copy/switch/notes.ts");
-    const { trackingRefOf } = await import("../../working-copy/tracking.ts");
+    const { notesPath, readNotes } = await import("../../../clone/working-copy/switch/notes.ts");
+    const { trackingRefOf } = await import("../../../clone/working-copy/tracking.ts");
     const own = currentLine(clone, remote)?.branch ?? trackedBy(clone, remote, local);
     // With a URL for a remote, the queue may be that of another project.
     const isTracked = lastSeenTip(clone, remote, branchName) !== null;

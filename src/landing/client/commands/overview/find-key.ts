@@ -1,11 +1,11 @@
 /** Finds a job's task for `status --key` and `wait --key`. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import { followLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { type LandingSession, openSession } from "../../call/session.ts";
-import { isEnabled } from "../../checks/requires.ts";
+import { isEnabled } from "../../../settings/requires.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
-import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
+import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
 import { taskOfKey } from "./task-documents.ts";
 
 export interface FoundTask {

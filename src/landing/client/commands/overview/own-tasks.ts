@@ -7,11 +7,17 @@ import {
   type OpenQueue,
   queuesBeside,
   summarizeTask,
-} from "../../reports/worktrees/tasks.ts";
-import type { StatusDocument } from "../../schemas.ts";
-import { isCalledOff, isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+} from "../../../reports/worktrees/tasks.ts";
+import type { StatusDocument } from "../../../reports/documents/schemas.ts";
+import {
+  isCalledOff,
+  isOpen,
+  lastTicket,
+  type Task,
+  taskState,
+} from "../../../clone/tasks/task.ts";
 import { recoverTasks } from "../tasks/recover.ts";
-import { hasLostBranch, lostBranchError, lowestOpen } from "../../tasks/renamed.ts";
+import { hasLostBranch, lostBranchError, lowestOpen } from "../../../clone/tasks/renamed.ts";
 
 /** @returns whether the answer depends on another queue */
 export async function addOwnTasks(

@@ -1,15 +1,20 @@
 /** Reads the documents of tasks for a call. */
-import { AgentqError } from "../../../errors.ts";
+import { AgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { reaches } from "../../call/session.ts";
-import { readRemoved } from "../../chain/removed.ts";
-import type { ResultDocument } from "../../result-schema.ts";
+import { readRemoved } from "../../../queue/chain/removed.ts";
+import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
 import { ledgerFrom, readerOf } from "../../submission/sharing/lookup.ts";
-import { union } from "../../tasks/inherit.ts";
-import { hasKey, keyOfTask, type Ledger, type SharedTask } from "../../tasks/ledger/derive.ts";
-import { documentOfTask } from "../../tasks/ledger/document.ts";
-import type { QueueView } from "../../tasks/ledger/read.ts";
-import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import {
+  hasKey,
+  keyOfTask,
+  type Ledger,
+  type SharedTask,
+} from "../../../clone/tasks/ledger/derive.ts";
+import { documentOfTask } from "../../../clone/tasks/ledger/document.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
+import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
 
 export async function documentsOf(
   context: Context,

@@ -1,22 +1,22 @@
 /** What `show` says about the task of a ticket. */
 
-import { shellWord } from "../../../advice/shell-word.ts";
+import { shellWord } from "../../../../advice/shell-word.ts";
 import { type Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
-import { type TicketEntry } from "../../chain/chain-entry.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { findResult } from "../../chain/early.ts";
-import { type Ticket } from "../../chain/message-schemas.ts";
-import { nullIfGap } from "../../chain/messages.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { readControl } from "../../lease/control.ts";
-import { runsInProgress } from "../../reports/activity.ts";
-import { type ShowDocument } from "../../reports/schemas.ts";
-import { localRuns } from "../../reports/surroundings.ts";
+import { type TicketEntry } from "../../../queue/chain/chain-entry.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { type Ticket } from "../../../queue/chain/message-schemas.ts";
+import { nullIfGap } from "../../../queue/chain/messages.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { readControl } from "../../../queue/lease/control.ts";
+import { runsInProgress } from "../../../reports/activity.ts";
+import { type ShowDocument } from "../../../reports/schemas.ts";
+import { localRuns } from "../../../reports/surroundings.ts";
 import { mayBeShared } from "../../submission/sharing/lookup.ts";
-import { union } from "../../tasks/inherit.ts";
-import { parentLink } from "../../tasks/ledger/derive.ts";
-import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import { parentLink } from "../../../clone/tasks/ledger/derive.ts";
+import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
 import { tasksOfResults } from "./task-documents.ts";
 
 type TaskFacts = Pick<

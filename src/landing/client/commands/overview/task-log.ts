@@ -1,21 +1,21 @@
 /** `log --tasks`: one document for each task, or one for each change of a task. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../../errors.ts";
+import { AgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { type Call, flag, integer, seconds, text } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { readDecisions } from "../../chain/decision-log.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
-import { pollQueue } from "../../reports/follow.ts";
-import { endedSince, finishedTickets } from "../../reports/history.ts";
-import { startOfPeriod } from "../../reports/period.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { readDecisions } from "../../../queue/chain/decision-log.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
+import { pollQueue } from "../../../reports/follow.ts";
+import { endedSince, finishedTickets } from "../../../reports/history.ts";
+import { startOfPeriod } from "../../../reports/period.ts";
 import { ledgerFrom } from "../../submission/sharing/lookup.ts";
-import { isUnfinished, newestTicket } from "../../tasks/ledger/derive.ts";
-import { tasksDeciding } from "../../tasks/ledger/document.ts";
-import { headsOf } from "../../tasks/ledger/open.ts";
-import type { QueueView } from "../../tasks/ledger/read.ts";
-import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
+import { isUnfinished, newestTicket } from "../../../clone/tasks/ledger/derive.ts";
+import { tasksDeciding } from "../../../clone/tasks/ledger/document.ts";
+import { headsOf } from "../../../clone/tasks/ledger/open.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
+import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
 import { documentsOf } from "./task-documents.ts";
 
 export const OPTIONS = z.object({

@@ -1,17 +1,17 @@
 /** `status N` and `status --key`: what has become of one task. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../../errors.ts";
+import { AgentqError } from "../../../../errors.ts";
 import { openSessionOfTicket } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import { assertValidKey } from "../../call/key.ts";
 import type { Call } from "../../call/options.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { findResult } from "../../chain/early.ts";
-import { nullIfGap } from "../../chain/messages.ts";
-import { documentOfResult } from "../../documents.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { nullIfGap } from "../../../queue/chain/messages.ts";
+import { documentOfResult } from "../../../reports/documents/documents.ts";
 import { flagsForNumbers } from "../../submission/sharing/lookup.ts";
-import { commandOf } from "../../tasks/refusal/table.ts";
-import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
+import { commandOf } from "../../../clone/tasks/refusal/table.ts";
+import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
 import { findKey, type FoundTask } from "./find-key.ts";
 import { tasksOfResults } from "./task-documents.ts";
 

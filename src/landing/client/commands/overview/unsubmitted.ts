@@ -1,26 +1,26 @@
 /** The test by which `status --worktrees` and `wait` find the commits that a worktree has not submitted. */
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { type TreeMerge } from "../../../merge/merge-trees.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import { type MergeOptions } from "../../../merge/types.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { type TreeMerge } from "../../../../merge/merge-trees.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import { type MergeOptions } from "../../../../merge/types.ts";
 import type { Context } from "../../call/context.ts";
 import {
   changedPaths,
   mergeOptionsAt,
   parentsOf,
   summaryOf,
-} from "../../integrate/provenance/commits.ts";
-import { amendsSince, lineagesOf } from "../../integrate/provenance/originals.ts";
-import { rebased } from "../../integrate/provenance/own-changes.ts";
-import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import type { Queues } from "../../reports/worktrees/tasks.ts";
-import type { WorkingObjects } from "../../storage/working-objects.ts";
-import { taskHistory } from "../../tasks/change.ts";
-import { holds, isMerge, orElse } from "../../tasks/holdings.ts";
-import type { Task } from "../../tasks/task.ts";
-import { currentLine } from "../../working-copy/switch/lines.ts";
+} from "../../../lander/integrate/provenance/commits.ts";
+import { amendsSince, lineagesOf } from "../../../lander/integrate/provenance/originals.ts";
+import { rebased } from "../../../lander/integrate/provenance/own-changes.ts";
+import { cloneHistory } from "../../../lander/integrate/provenance/reflog.ts";
+import type { Queues } from "../../../reports/worktrees/tasks.ts";
+import type { WorkingObjects } from "../../../queue/objects/working-objects.ts";
+import { taskHistory } from "../../../clone/tasks/change.ts";
+import { holds, isMerge, orElse } from "../../../clone/tasks/holdings.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
+import { currentLine } from "../../../clone/working-copy/switch/lines.ts";
 import { findUnlanded, type Unlanded } from "./commits.ts";
 import { editedPaths } from "./own-edits.ts";
 

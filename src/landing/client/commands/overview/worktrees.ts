@@ -1,22 +1,22 @@
 /** `status --worktrees`: what each worktree of the clone holds. It fetches objects, and changes no ref, file or task. */
 import * as z from "zod/mini";
-import { spell } from "../../../advice/spell.ts";
-import { operationInProgress } from "../../../git/merge-state/operation.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { findEditsInParallel } from "../../../git/worktree/edits-parallel.ts";
-import { type Edits, findEdits } from "../../../git/worktree/edits.ts";
-import { pathText } from "../../../merge/state.ts";
-import { groupBy } from "../../../platform/group-by.ts";
-import { expectMuchWork } from "../../../platform/jit.ts";
-import { shellWord } from "../../../platform/process/shell-word.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { operationInProgress } from "../../../../git/merge-state/operation.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { findEditsInParallel } from "../../../../git/worktree/edits-parallel.ts";
+import { type Edits, findEdits } from "../../../../git/worktree/edits.ts";
+import { pathText } from "../../../../merge/state.ts";
+import { groupBy } from "../../../../platform/group-by.ts";
+import { expectMuchWork } from "../../../../platform/jit.ts";
+import { shellWord } from "../../../../platform/process/shell-word.ts";
 import { toAgentqError } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession, warnInto } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { requirementOfClone } from "../../checks/read-requirement.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import { cloneHistory } from "../../integrate/provenance/reflog.ts";
+import { requirementOfClone } from "../../../settings/read-requirement.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { cloneHistory } from "../../../lander/integrate/provenance/reflog.ts";
 import {
   hasUnwatchedFiles,
   isLocked,
@@ -24,19 +24,19 @@ import {
   listWorktrees,
   openWorktree,
   type Worktree,
-} from "../../reports/worktrees/list.ts";
+} from "../../../reports/worktrees/list.ts";
 import type {
   TaskSummary,
   WorktreesDocument,
   WorktreeSummary,
-} from "../../reports/worktrees/schemas.ts";
-import { currentTasks, queuesBeside, summarizeTask } from "../../reports/worktrees/tasks.ts";
-import { createWorkingObjects } from "../../storage/working-objects.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { isCalledOff, isOpen, type Task, taskState } from "../../tasks/task.ts";
-import { ELSEWHERE } from "../../tasks/worktree-id.ts";
-import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
-import { workAmong } from "../../working-copy/uncommitted.ts";
+} from "../../../reports/worktrees/schemas.ts";
+import { currentTasks, queuesBeside, summarizeTask } from "../../../reports/worktrees/tasks.ts";
+import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { isCalledOff, isOpen, type Task, taskState } from "../../../clone/tasks/task.ts";
+import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
+import { type Draft, listDrafts } from "../../../clone/working-copy/switch/drafts.ts";
+import { workAmong } from "../../../clone/working-copy/uncommitted.ts";
 import { recoverTasks } from "../tasks/recover.ts";
 import { findUnlanded, type Unlanded } from "./commits.ts";
 import { type CloneView, outsideTasks, unlandedInHead } from "./unsubmitted.ts";

@@ -1,30 +1,35 @@
 /** `approve`: shows the change of a ticket that needs approval, queues the same commit again, and waits like `submit`. */
 import * as z from "zod/mini";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
-import { systemClock } from "../../../platform/clock.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { systemClock } from "../../../../platform/clock.ts";
 import { openSessionOfTicket } from "../../call/branch.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { type Call, callback, flag, waitOptions } from "../../call/options.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
-import { numberOf, type TicketEntry } from "../../chain/chain.ts";
-import { prepareDecision } from "../../chain/decision-log.ts";
-import { type Decision, decisionOn, recordDecision } from "../../chain/decisions.ts";
-import { describeClosing } from "../../chain/decision-text.ts";
-import { findResult } from "../../chain/early.ts";
-import type { Approval } from "../../chain/message-schemas.ts";
-import type { Result } from "../../chain/messages.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "../../chain/snapshot.ts";
-import { type Draft, requestOf } from "../../outbox/request.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { prepareDecision } from "../../../queue/chain/decision-log.ts";
+import { type Decision, decisionOn, recordDecision } from "../../../queue/chain/decisions.ts";
+import { describeClosing } from "../../../queue/chain/decision-text.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import type { Approval } from "../../../queue/chain/message-schemas.ts";
+import type { Result } from "../../../queue/chain/messages.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import {
+  type Queue,
+  readSnapshot,
+  type Snapshot,
+  unknownTicket,
+} from "../../../queue/chain/snapshot.ts";
+import { type Draft, requestOf } from "../../../clone/outbox/request.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { createPipeline, followTicket } from "../../submission/run.ts";
 import { currentTicket, mayBeShared, withNewSnapshot } from "../../submission/sharing/lookup.ts";
 import { requeueReady } from "../../submission/sharing/ready.ts";
 import type { Pipeline } from "../../submission/types.ts";
-import { pushTicket } from "../../submit/push.ts";
-import { nameOfUser } from "../../working-copy/identity.ts";
+import { pushTicket } from "../../../clone/enqueue/push.ts";
+import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 import { patchSince } from "../commits/patch.ts";
 import { assertNotReplaced } from "./replaced.ts";
 

@@ -1,11 +1,11 @@
 /** What `cancel` does with a ticket that has been refused already. */
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import type { ResultEntry } from "../../chain/chain.ts";
-import { closeTicket, type Decision } from "../../chain/decisions.ts";
-import { REASONS } from "../../chain/reasons.ts";
+import type { ResultEntry } from "../../../queue/chain/chain.ts";
+import { closeTicket, type Decision } from "../../../queue/chain/decisions.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
 import { assertNotReplaced } from "./replaced.ts";
-import { nameOfUser } from "../../working-copy/identity.ts";
+import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 
 /**
  * Declines a ticket that needs approval. With a reason, it gives up any other refused ticket.

@@ -1,9 +1,9 @@
 /** A decision counts only for the last ticket of a task. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import type { Queue, Snapshot } from "../../chain/snapshot.ts";
-import { newestTicket } from "../../tasks/ledger/derive.ts";
-import { readSince } from "../../tasks/ledger/recall.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
+import { newestTicket } from "../../../clone/tasks/ledger/derive.ts";
+import { readSince } from "../../../clone/tasks/ledger/recall.ts";
 
 /** @throws `ticket-replaced` if the same work has a later ticket, other than this ticket's approval */
 export async function assertNotReplaced(

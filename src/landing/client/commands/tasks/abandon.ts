@@ -6,19 +6,19 @@
  * After a kill, the same command takes the remaining steps. The task keeps its ref, so `reopen` can bring it back.
  */
 import * as z from "zod/mini";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { headTree } from "../../../git/worktree/status.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { headTree } from "../../../../git/worktree/status.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
 import { type Call, flag } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { requeue } from "../../submission/requeue.ts";
-import { aboveCopies } from "../../tasks/copies.ts";
-import { unlandedCommits } from "../../tasks/holdings.ts";
-import { describeTask, labelOf, wordsFor } from "../../tasks/naming.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
+import { aboveCopies } from "../../../clone/tasks/copies.ts";
+import { unlandedCommits } from "../../../clone/tasks/holdings.ts";
+import { describeTask, labelOf, wordsFor } from "../../../clone/tasks/naming.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
 import {
   isInQueue,
   isOpen,
@@ -26,10 +26,10 @@ import {
   tasksAbove,
   tasksBelow,
   taskState,
-} from "../../tasks/task.ts";
-import { backupOf } from "../../working-copy/discard.ts";
-import { isManagedByJj } from "../../working-copy/state.ts";
-import { DRAFT_NAME, findDraft, retireDraft } from "../../working-copy/switch/drafts.ts";
+} from "../../../clone/tasks/task.ts";
+import { backupOf } from "../../../clone/working-copy/discard.ts";
+import { isManagedByJj } from "../../../clone/working-copy/state.ts";
+import { DRAFT_NAME, findDraft, retireDraft } from "../../../clone/working-copy/switch/drafts.ts";
 import { outsideTasks } from "../overview/unsubmitted.ts";
 import { isBeingRepaired, isOnDetour, leaveRepair } from "./detour.ts";
 import { about, type Outcome, reporting, RESOLVE_MOVED } from "./document.ts";
@@ -45,7 +45,7 @@ import {
   openWorktree,
   type Worktree,
 } from "./worktree.ts";
-import { stopRedelivery } from "../../tasks/faults.ts";
+import { stopRedelivery } from "../../../clone/tasks/faults.ts";
 
 export const OPTIONS = z.object({ task: taskOrTicket, keepAbove: flag, withAbove: flag });
 

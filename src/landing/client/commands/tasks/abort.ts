@@ -1,13 +1,13 @@
 /** `reopen --abort`: leaves a task as it was, and takes the worktree back. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
 import type { Call } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { REASONS } from "../../chain/reasons.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
 import { requeue } from "../../submission/requeue.ts";
-import { markTask } from "../../tasks/events.ts";
-import { lastTicket, tasksAbove } from "../../tasks/task.ts";
-import { readNotes, writeNotes } from "../../working-copy/switch/notes.ts";
+import { markTask } from "../../../clone/tasks/events.ts";
+import { lastTicket, tasksAbove } from "../../../clone/tasks/task.ts";
+import { readNotes, writeNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { undoCarrying } from "./carry.ts";
 import { isOnDetour, leaveRepair } from "./detour.ts";
 import { about, type Outcome, RESOLVE_MOVED } from "./document.ts";

@@ -1,27 +1,27 @@
 /** What `submit` and `sync` do for the worktree's other tasks, before and after their own work. */
-import { isAgentqError } from "../../../errors.ts";
-import { isAncestor } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { isAncestor } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { isReadOnly } from "../../../../platform/fs/read-only.ts";
 import { followLine, noteLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { needsSync } from "../../chain/reasons.ts";
-import { markSeen } from "../../tasks/events.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { withWarnings } from "../../documents.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { fieldsFor } from "../../tasks/naming.ts";
+import { needsSync } from "../../../queue/chain/reasons.ts";
+import { markSeen } from "../../../clone/tasks/events.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { withWarnings } from "../../../reports/documents/documents.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { fieldsFor } from "../../../clone/tasks/naming.ts";
 import {
   awaitsApproval,
   hasUnseenRefusal,
   isOpen,
   lastTicket,
   type Task,
-} from "../../tasks/task.ts";
-import type { SyncDocument } from "../../working-copy/schemas.ts";
-import { readNotes, writeNotes } from "../../working-copy/switch/notes.ts";
+} from "../../../clone/tasks/task.ts";
+import type { SyncDocument } from "../../../clone/working-copy/schemas.ts";
+import { readNotes, writeNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { callOn, ownTasks } from "./find.ts";
 import { recoverTasks } from "./recover.ts";
 import { refreshWaiting, unseenRefusals } from "./reminders.ts";

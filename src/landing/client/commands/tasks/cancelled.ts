@@ -4,14 +4,14 @@ import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
 import { vetoOf } from "../../submission/sharing/objections.ts";
-import { markTask } from "../../tasks/events.ts";
+import { markTask } from "../../../clone/tasks/events.ts";
 import {
   hasUnseenRefusal,
   isUnacknowledged,
   isVetoed,
   lastTicket,
   type Task,
-} from "../../tasks/task.ts";
+} from "../../../clone/tasks/task.ts";
 import { ownTasks } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
 

@@ -1,29 +1,29 @@
 /** Says what a switch has set aside, and brings that along on request. Agents often type first, and switch second. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
-import { storeTree } from "../../../git/objects/tree-store.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import type { Oid } from "../../../git/types.ts";
-import { headTree } from "../../../git/worktree/status.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import type { Overlay } from "../../../merge/overlay.ts";
-import { pathText } from "../../../merge/state.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { readMergeHeads } from "../../../../git/merge-state/merge-state.ts";
+import { storeTree } from "../../../../git/objects/tree-store.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { headTree } from "../../../../git/worktree/status.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import type { Overlay } from "../../../../merge/overlay.ts";
+import { pathText } from "../../../../merge/state.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
+import { mergeOptionsAt } from "../../../lander/integrate/provenance/commits.ts";
 import { repairMessage } from "../../submission/prepare/repair-commit.ts";
 import { reopenedTask } from "../../submission/prepare/task.ts";
-import { ownChange, taskHistory } from "../../tasks/change.ts";
-import { orElse } from "../../tasks/holdings.ts";
-import { argumentFor, describeTask } from "../../tasks/naming.ts";
-import { hasFailedCheck } from "../../tasks/task.ts";
-import { identityLine } from "../../working-copy/identity.ts";
-import { leaveConflict } from "../../working-copy/rebuild/conflict.ts";
-import { lastSeenTip } from "../../working-copy/switch/lines.ts";
-import { readNotes, writeNotes } from "../../working-copy/switch/notes.ts";
-import { switchWorktree } from "../../working-copy/switch/switch.ts";
+import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
+import { argumentFor, describeTask } from "../../../clone/tasks/naming.ts";
+import { hasFailedCheck } from "../../../clone/tasks/task.ts";
+import { identityLine } from "../../../clone/working-copy/identity.ts";
+import { leaveConflict } from "../../../clone/working-copy/rebuild/conflict.ts";
+import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
+import { readNotes, writeNotes } from "../../../clone/working-copy/switch/notes.ts";
+import { switchWorktree } from "../../../clone/working-copy/switch/switch.ts";
 import { draftOf, isUntouched } from "./detour.ts";
 import { nextSubmit, type Outcome, RESOLVE } from "./document.ts";
 import {
@@ -31,7 +31,7 @@ import {
   findDraft,
   reinstateDraft,
   retireDraft,
-} from "../../working-copy/switch/drafts.ts";
+} from "../../../clone/working-copy/switch/drafts.ts";
 import { ANY_BRANCH } from "./find.ts";
 import { lazily, openWorktree } from "./worktree.ts";
 

@@ -4,33 +4,39 @@
  * A task whose push had begun is sent from the outbox under its submission id, so it gets only one ticket. The records
  * are read again after each pause, because the agent may have given a task up or replaced it meanwhile.
  */
-import { spell } from "../../../advice/spell.ts";
-import { isAgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { systemClock } from "../../../platform/clock.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { systemClock } from "../../../../platform/clock.ts";
 import { assertBranchIsClear } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import { type Call, waitOptions } from "../../call/options.ts";
 import { openSession, outboxOrNull, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { flagsOf, submitFlags } from "../../outbox/request.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import { flagsOf, submitFlags } from "../../../clone/outbox/request.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { editedFilesOf, isRedeliverable } from "../../submission/deliver/redeliverable.ts";
 import { orderOf } from "../../submission/deliver/saved.ts";
 import { describeCandidate } from "../../submission/prepare/candidate.ts";
 import { createPipeline, runSubmit } from "../../submission/run.ts";
 import { deliverOne } from "../../submission/deliver/saved-record.ts";
-import { faultOf, isDelayed, noteFault } from "../../tasks/faults.ts";
-import { orElse } from "../../tasks/holdings.ts";
-import { plainRequest, withFlags } from "../../tasks/inherit.ts";
-import { describeTask, wordsFor } from "../../tasks/naming.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
-import { isInQueue, lastTicket, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
-import { holdsNewerVersion } from "../../tasks/version.ts";
-import { lastSeenTip } from "../../working-copy/switch/lines.ts";
+import { faultOf, isDelayed, noteFault } from "../../../clone/tasks/faults.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
+import { plainRequest, withFlags } from "../../../clone/tasks/inherit.ts";
+import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
+import {
+  isInQueue,
+  lastTicket,
+  type Task,
+  tasksBelow,
+  taskState,
+} from "../../../clone/tasks/task.ts";
+import { holdsNewerVersion } from "../../../clone/tasks/version.ts";
+import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { nextSubmit } from "./document.ts";
 import { ANY_BRANCH, inQueueOf, ownTasks } from "./find.ts";
-import { hasLostBranch } from "../../tasks/renamed.ts";
+import { hasLostBranch } from "../../../clone/tasks/renamed.ts";
 
 const FIRST_PAUSE_MS = 2000;
 const MAX_PAUSE_MS = 60_000;

@@ -3,22 +3,26 @@
  *
  *   t1───t2───edits    reopen t1    t1───fix    submit    t1'───t2'───edits
  */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { headTree } from "../../../git/worktree/status.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { headTree } from "../../../../git/worktree/status.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
-import { holdingsAt, holds } from "../../tasks/holdings.ts";
-import { labelIn, labelOf } from "../../tasks/naming.ts";
-import { continuesReopened } from "../../tasks/reopened.ts";
-import type { TaskStore } from "../../tasks/store.ts";
-import { awaitsApproval, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
-import { backupOf } from "../../working-copy/discard.ts";
-import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
-import { readNotes, type WorktreeNotes, writeNotes } from "../../working-copy/switch/notes.ts";
-import { countedIn } from "../../tasks/copies.ts";
+import { holdingsAt, holds } from "../../../clone/tasks/holdings.ts";
+import { labelIn, labelOf } from "../../../clone/tasks/naming.ts";
+import { continuesReopened } from "../../../clone/tasks/reopened.ts";
+import type { TaskStore } from "../../../clone/tasks/store.ts";
+import { awaitsApproval, type Task, tasksBelow, taskState } from "../../../clone/tasks/task.ts";
+import { backupOf } from "../../../clone/working-copy/discard.ts";
+import { type Draft, listDrafts } from "../../../clone/working-copy/switch/drafts.ts";
+import {
+  readNotes,
+  type WorktreeNotes,
+  writeNotes,
+} from "../../../clone/working-copy/switch/notes.ts";
+import { countedIn } from "../../../clone/tasks/copies.ts";
 import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
 import { planRestore, restore } from "./restore.ts";
 import type { TaskDocument } from "./schemas.ts";

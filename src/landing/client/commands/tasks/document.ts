@@ -1,17 +1,17 @@
 /** What `start`, `reopen` and `abandon` report. */
-import { spell } from "../../../advice/spell.ts";
-import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { readMergeHeads } from "../../../../git/merge-state/merge-state.ts";
 import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { collectWarnings } from "../../call/warnings.ts";
-import { fieldsFor } from "../../tasks/naming.ts";
-import { isOpen, lastTicket, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
-import { listDrafts } from "../../working-copy/switch/drafts.ts";
-import { readNotes } from "../../working-copy/switch/notes.ts";
+import { fieldsFor } from "../../../clone/tasks/naming.ts";
+import { isOpen, lastTicket, type Task, tasksBelow, taskState } from "../../../clone/tasks/task.ts";
+import { listDrafts } from "../../../clone/working-copy/switch/drafts.ts";
+import { readNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { ANY_BRANCH, followedTasks, worktreeName } from "./find.ts";
 import { recoverTasks } from "./recover.ts";
 import type { TaskDocument, WaitDocument } from "./schemas.ts";
-import { WITHDRAWAL } from "../../chain/reasons.ts";
+import { WITHDRAWAL } from "../../../queue/chain/reasons.ts";
 
 export type Outcome = Pick<TaskDocument, "outcome" | "branch"> & Partial<TaskDocument>;
 

@@ -1,16 +1,16 @@
 /** Finds the tasks that a command means, and turns the call to their queues. */
 import * as z from "zod/mini";
-import { shellWord } from "../../../advice/shell-word.ts";
-import { spell, withCallerFlags } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
+import { shellWord } from "../../../../advice/shell-word.ts";
+import { spell, withCallerFlags } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
 import { queueFlagsOf } from "../../call/caller.ts";
 import { type Context, createContext } from "../../call/context.ts";
 import { type Call, integer, text } from "../../call/options.ts";
 import { printableRemote, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { describeTask, quoteTitle } from "../../tasks/naming.ts";
-import { findTasks, lastTicket, type Task } from "../../tasks/task.ts";
-import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import { describeTask, quoteTitle } from "../../../clone/tasks/naming.ts";
+import { findTasks, lastTicket, type Task } from "../../../clone/tasks/task.ts";
+import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
 
 /** A task's name, or the number of any of its tickets. Models often pass a number as a string. */
 export const taskOrTicket = z.union([

@@ -1,10 +1,10 @@
 /** Finds a conflict that the agent can resolve now, instead of waiting for its refusal. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { isEnabled } from "../../checks/requires.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { isEnabled } from "../../../settings/requires.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
-import { lastTicket, type Task } from "../../tasks/task.ts";
+import { lastTicket, type Task } from "../../../clone/tasks/task.ts";
 import { withQueueFlags } from "./find.ts";
 import type { Survey } from "./survey.ts";
 

@@ -1,12 +1,12 @@
 /** Makes the damaged records of a clone again from the origin. */
 import fs from "node:fs";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { printableRemote } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { openQueue } from "../../chain/snapshot.ts";
+import { openQueue } from "../../../queue/chain/snapshot.ts";
 import { ledgerFrom } from "../../submission/sharing/lookup.ts";
-import { TASK_REFS } from "../../tasks/store.ts";
+import { TASK_REFS } from "../../../clone/tasks/store.ts";
 
 /**
  * @param onLost receives the error's text instead, for a command that only reads
@@ -40,7 +40,7 @@ export async function recoverTasks(
 
 async function importDamaged(context: Context): Promise<void> {
   const { namespace, signal } = context;
-  const { importTask } = await import("../../tasks/import.ts");
+  const { importTask } = await import("../../../clone/tasks/import.ts");
   const [store, origin, remote] = [
     tasksOf(context),
     await context.origin(),

@@ -1,19 +1,19 @@
 /** Reminds an agent of refusals that it has not seen. They stay unseen, so that `wait` still shows their reports. */
-import { spell } from "../../../advice/spell.ts";
-import { isAgentqError } from "../../../errors.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { describeTask, wordsFor } from "../../tasks/naming.ts";
-import { nextStep } from "../../tasks/next-step.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
+import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
+import { nextStep } from "../../../clone/tasks/next-step.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
 import {
   hasUnseenRefusal,
   lastTicket,
   type Task,
   tasksBelow,
   taskState,
-} from "../../tasks/task.ts";
+} from "../../../clone/tasks/task.ts";
 import { ANY_BRANCH, callOn, ownTasks, queueKey } from "./find.ts";
 
 const MAX_NAMED = 3;

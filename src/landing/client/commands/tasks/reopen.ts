@@ -7,18 +7,18 @@
  * command takes the remaining steps.
  */
 import * as z from "zod/mini";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { type Call, flag, integer } from "../../call/options.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { landingsOf } from "../../chain/early.ts";
-import { shortIds } from "../../integrate/earlier-work.ts";
+import { landingsOf } from "../../../queue/chain/early.ts";
+import { shortIds } from "../../../lander/integrate/earlier-work.ts";
 import { claimRepair } from "../../submission/sharing/claims.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
-import { updateTicket } from "../../tasks/events.ts";
-import { describeTask, labelOf, quoteTitle, wordsFor } from "../../tasks/naming.ts";
-import { successorOf } from "../../tasks/position.ts";
+import { updateTicket } from "../../../clone/tasks/events.ts";
+import { describeTask, labelOf, quoteTitle, wordsFor } from "../../../clone/tasks/naming.ts";
+import { successorOf } from "../../../clone/tasks/position.ts";
 import {
   canLand,
   isOpen,
@@ -28,15 +28,15 @@ import {
   tasksBelow,
   taskState,
   withDueResolution,
-} from "../../tasks/task.ts";
-import { ELSEWHERE } from "../../tasks/worktree-id.ts";
-import { identityLine } from "../../working-copy/identity.ts";
-import { previewConflicts } from "../../working-copy/preview.ts";
-import { isRebuilding } from "../../working-copy/rebuild/conflict.ts";
-import { DRAFT_NAME, findDraft } from "../../working-copy/switch/drafts.ts";
-import { readNotes } from "../../working-copy/switch/notes.ts";
-import { sync } from "../../working-copy/sync.ts";
-import { aboveCopies, editedCopyOf, outdatedCommits } from "../../tasks/copies.ts";
+} from "../../../clone/tasks/task.ts";
+import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
+import { identityLine } from "../../../clone/working-copy/identity.ts";
+import { previewConflicts } from "../../../clone/working-copy/preview.ts";
+import { isRebuilding } from "../../../clone/working-copy/rebuild/conflict.ts";
+import { DRAFT_NAME, findDraft } from "../../../clone/working-copy/switch/drafts.ts";
+import { readNotes } from "../../../clone/working-copy/switch/notes.ts";
+import { sync } from "../../../clone/working-copy/sync.ts";
+import { aboveCopies, editedCopyOf, outdatedCommits } from "../../../clone/tasks/copies.ts";
 import { abortRepair } from "./abort.ts";
 import { carryDraft, offerToCarry } from "./carry.ts";
 import { detourFor, draftOf, isBeingRepaired, isUntouched, leftBehind } from "./detour.ts";
@@ -55,11 +55,11 @@ import { takeNamed, takeNext, withBriefing } from "./take-over.ts";
 import { endRepairs, openTaskQueue, withdraw, withdrawAbove } from "./withdraw.ts";
 import { fetchTip, isAtOrAbove, openWorktree, type Worktree } from "./worktree.ts";
 import { resolveWith } from "./resolve.ts";
-import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import { readMergeHeads } from "../../../../git/merge-state/merge-state.ts";
 import { conflictsWithBranch } from "../../submission/feedback/conflict-causes.ts";
 import { settleRepairs } from "../../submission/resolution/unused.ts";
 import { moveStack } from "../../submission/move-tasks.ts";
-import { hasLostBranch, lostBranchError, lowestOpen } from "../../tasks/renamed.ts";
+import { hasLostBranch, lostBranchError, lowestOpen } from "../../../clone/tasks/renamed.ts";
 
 export const OPTIONS = z.object({
   task: z.optional(taskOrTicket),

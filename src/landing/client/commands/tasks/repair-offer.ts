@@ -1,13 +1,13 @@
 /** The one next step for a task to which a failure has been narrowed. */
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { collidingAmong } from "../../runs/failure-notice.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { updateTicket } from "../../tasks/events.ts";
-import { labelOf, quoteTitle, wordsFor } from "../../tasks/naming.ts";
-import { lastTicket, type Task } from "../../tasks/task.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { collidingAmong } from "../../../checks/runs/failure-notice.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { updateTicket } from "../../../clone/tasks/events.ts";
+import { labelOf, quoteTitle, wordsFor } from "../../../clone/tasks/naming.ts";
+import { lastTicket, type Task } from "../../../clone/tasks/task.ts";
 import { ANY_BRANCH } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
 

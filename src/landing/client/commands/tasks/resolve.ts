@@ -1,33 +1,36 @@
 /** `reopen --with`: starts the merge of a waiting task with the tickets that it conflicts or fails with. The task stays queued. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
-import type { Oid } from "../../../git/types.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { isEnabled } from "../../checks/requires.ts";
+import { isEnabled } from "../../../settings/requires.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
 import { mergeRivals } from "../../submission/resolution/merge-rivals.ts";
 import { entriesOf, mayLand, namesOfRivals } from "../../submission/resolution/rivals.ts";
-import { hasRepair, newRivalsIn, originalOf } from "../../tasks/alternatives.ts";
-import { union } from "../../tasks/inherit.ts";
-import { describeTask } from "../../tasks/naming.ts";
-import { lastTicket, type Task, taskState } from "../../tasks/task.ts";
-import { applyMerge } from "../../working-copy/apply-merge.ts";
-import { commitsAhead, mergeInLandingOrder } from "../../working-copy/rebuild/landing-order.ts";
-import { readNotes, type Resolving } from "../../working-copy/switch/notes.ts";
-import { mergeWithTicket, unsettledBase } from "../../working-copy/ticket-merge.ts";
+import { hasRepair, newRivalsIn, originalOf } from "../../../clone/tasks/alternatives.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import { describeTask } from "../../../clone/tasks/naming.ts";
+import { lastTicket, type Task, taskState } from "../../../clone/tasks/task.ts";
+import { applyMerge } from "../../../clone/working-copy/apply-merge.ts";
+import {
+  commitsAhead,
+  mergeInLandingOrder,
+} from "../../../clone/working-copy/rebuild/landing-order.ts";
+import { readNotes, type Resolving } from "../../../clone/working-copy/switch/notes.ts";
+import { mergeWithTicket, unsettledBase } from "../../../clone/working-copy/ticket-merge.ts";
 import { detourFor, leftBehind } from "./detour.ts";
 import { about, nextSubmit, type Outcome, RESOLVE } from "./document.ts";
 import { ANY_BRANCH } from "./find.ts";
 import { endRepairs, openTaskQueue } from "./withdraw.ts";
 import { isAtOrAbove, lazily, moveTo, openWorktree } from "./worktree.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { numberOf, type TicketEntry } from "../../chain/chain.ts";
-import { hasResult } from "../../chain/early.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { nameOfTicket, taskNumberOf } from "../../chain/task-names.ts";
+import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { nameOfTicket, taskNumberOf } from "../../../queue/chain/task-names.ts";
 import { conflictsWithTicket } from "../../submission/feedback/conflict-causes.ts";
 import { forecastTicketOf } from "../../submission/feedback/ticket-ahead.ts";
 import { currentTicket } from "../../submission/sharing/lookup.ts";

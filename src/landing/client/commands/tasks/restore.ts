@@ -1,18 +1,18 @@
 /** Takes a worktree back to earlier work. If the task below has been repaired or given up since, the work moves along. */
-import { isAgentqError } from "../../../errors.ts";
-import { parseIdentity } from "../../../git/objects/identity.ts";
-import type { Oid } from "../../../git/types.ts";
-import { pathText } from "../../../merge/state.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { parseIdentity } from "../../../../git/objects/identity.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { pathText } from "../../../../merge/state.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
-import { labelOf } from "../../tasks/naming.ts";
-import { isOutdated, type Position, successorOf } from "../../tasks/position.ts";
-import type { Task } from "../../tasks/task.ts";
-import { identityLine } from "../../working-copy/identity.ts";
-import { leaveConflict } from "../../working-copy/rebuild/conflict.ts";
-import { messageOf, wholeSources } from "../../working-copy/rebuild/rebuild.ts";
-import { type Carried, carry } from "../../working-copy/switch/carry.ts";
-import { lastSeenTip } from "../../working-copy/switch/lines.ts";
+import { emailOf, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { labelOf } from "../../../clone/tasks/naming.ts";
+import { isOutdated, type Position, successorOf } from "../../../clone/tasks/position.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
+import { identityLine } from "../../../clone/working-copy/identity.ts";
+import { leaveConflict } from "../../../clone/working-copy/rebuild/conflict.ts";
+import { messageOf, wholeSources } from "../../../clone/working-copy/rebuild/rebuild.ts";
+import { type Carried, carry } from "../../../clone/working-copy/switch/carry.ts";
+import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { fetchTip, lazily, type Move, moveTo, type Worktree } from "./worktree.ts";
 

@@ -1,7 +1,12 @@
 /** The `--json` documents of the commands that work on tasks. */
 import * as z from "zod/mini";
-import { count, explainedConflict, nullableOid, resultDocument } from "../../result-schema.ts";
-import { taskStatusDocument } from "../../tasks/ledger/schema.ts";
+import {
+  count,
+  explainedConflict,
+  nullableOid,
+  resultDocument,
+} from "../../../reports/documents/result-schema.ts";
+import { taskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
 
 const warnings = z.array(z.string());
 

@@ -1,8 +1,8 @@
 /** `start`: begins a task that is independent of the worktree's earlier ones. */
 import * as z from "zod/mini";
 import type { Call } from "../../call/options.ts";
-import { labelOf, submissionMark } from "../../tasks/naming.ts";
-import { taskState } from "../../tasks/task.ts";
+import { labelOf, submissionMark } from "../../../clone/tasks/naming.ts";
+import { taskState } from "../../../clone/tasks/task.ts";
 import { acknowledgeCancelled } from "./cancelled.ts";
 import { offerToCarry } from "./carry.ts";
 import { leftBehind } from "./detour.ts";

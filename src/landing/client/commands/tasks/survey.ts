@@ -2,16 +2,16 @@
 import type { Call } from "../../call/options.ts";
 import { cloneHere, type LandingSession, outboxOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { readClaims, type RepairClaim } from "../../chain/claims.ts";
-import { findResult, hasResult } from "../../chain/early.ts";
-import { isBehindGap, type Result } from "../../chain/messages.ts";
-import { ticketsFrom } from "../../chain/read-ahead.ts";
-import { isOwn } from "../../outbox/matching.ts";
-import type { SubmissionRecord } from "../../outbox/record.ts";
+import { readClaims, type RepairClaim } from "../../../queue/chain/claims.ts";
+import { findResult, hasResult } from "../../../queue/chain/early.ts";
+import { isBehindGap, type Result } from "../../../queue/chain/messages.ts";
+import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
+import { isOwn } from "../../../clone/outbox/matching.ts";
+import type { SubmissionRecord } from "../../../clone/outbox/record.ts";
 import { requeue } from "../../submission/requeue.ts";
 import { rivalClaim } from "../../submission/sharing/claims.ts";
 import { failedRevertsAmong } from "../../submission/sharing/failed-reverts.ts";
-import { taskQueueOf } from "../../tasks/events.ts";
+import { taskQueueOf } from "../../../clone/tasks/events.ts";
 import {
   fateOf,
   isCalledOff,
@@ -23,12 +23,12 @@ import {
   type Task,
   taskState,
   unsettledRepairs,
-} from "../../tasks/task.ts";
+} from "../../../clone/tasks/task.ts";
 import { noteRequirement } from "./cancelled.ts";
 import { callOn, followedTasks, ownTasks, queueKey, withQueueFlags, worktreeName } from "./find.ts";
-import { nextStep, type QueueFacts, type Step } from "../../tasks/next-step.ts";
+import { nextStep, type QueueFacts, type Step } from "../../../clone/tasks/next-step.ts";
 import { openTaskQueue } from "./withdraw.ts";
-import { hasLostBranch } from "../../tasks/renamed.ts";
+import { hasLostBranch } from "../../../clone/tasks/renamed.ts";
 
 export interface Item {
   /** Null for a submission without a task, such as one from an earlier release. */

@@ -1,32 +1,32 @@
 /** Chooses the task that `reopen` takes over from another clone, and records it here. */
-import { spell } from "../../../advice/spell.ts";
-import { formatDuration } from "../../../platform/format.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { formatDuration } from "../../../../platform/format.ts";
 import { assertBranchIsClear, branchOfNumbers } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import { readingTrees } from "../../call/read-trees.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { findResult } from "../../chain/early.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { requirementOfTree } from "../../checks/read-requirement.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { documentOfResult } from "../../documents.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { requirementOfTree } from "../../../settings/read-requirement.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { documentOfResult } from "../../../reports/documents/documents.ts";
 import { requeue } from "../../submission/requeue.ts";
 import { claimantOf } from "../../submission/sharing/claims.ts";
 import { findInLedger, importStack } from "../../submission/sharing/import.ts";
 import { ledgerFrom, withNewSnapshot } from "../../submission/sharing/lookup.ts";
-import { isFenced } from "../../submit/fence.ts";
-import { isBlockedBy } from "../../tasks/alternatives.ts";
+import { isFenced } from "../../../clone/enqueue/fence.ts";
+import { isBlockedBy } from "../../../clone/tasks/alternatives.ts";
 import {
   isConflictedRevert,
   isUnfinished,
   type Ledger,
   liveClaim,
   type SharedTask,
-} from "../../tasks/ledger/derive.ts";
-import { isResting, parentIn, reservedUntil } from "../../tasks/ledger/open.ts";
-import { describeTask, wordsFor } from "../../tasks/naming.ts";
-import { lastTicket, type Task, tasksAbove } from "../../tasks/task.ts";
+} from "../../../clone/tasks/ledger/derive.ts";
+import { isResting, parentIn, reservedUntil } from "../../../clone/tasks/ledger/open.ts";
+import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
+import { lastTicket, type Task, tasksAbove } from "../../../clone/tasks/task.ts";
 import type { Outcome } from "./document.ts";
 import { ownTasks } from "./find.ts";
 import { openTaskQueue } from "./withdraw.ts";

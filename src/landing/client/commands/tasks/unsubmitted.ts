@@ -1,38 +1,38 @@
 /** The last step of `wait`: all tasks have landed, but the worktree may have work that is in none. */
-import { spell } from "../../../advice/spell.ts";
-import { isAgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { markedBareError } from "../../../git/repository/marked-bare.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { pathText } from "../../../merge/state.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { markedBareError } from "../../../../git/repository/marked-bare.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { pathText } from "../../../../merge/state.ts";
 import type { Context } from "../../call/context.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { requirementAt } from "../../checks/read-requirement.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import { queuesBeside } from "../../reports/worktrees/tasks.ts";
-import { createWorkingObjects } from "../../storage/working-objects.ts";
+import { requirementAt } from "../../../settings/read-requirement.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { cloneHistory } from "../../../lander/integrate/provenance/reflog.ts";
+import { queuesBeside } from "../../../reports/worktrees/tasks.ts";
+import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
-import { isMerge, orElse, unlandedCommits } from "../../tasks/holdings.ts";
-import { labelIn, quoteTitle } from "../../tasks/naming.ts";
-import { type Draft, listDrafts } from "../../working-copy/switch/drafts.ts";
-import { currentLine, lastSeenTip, trackedBy } from "../../working-copy/switch/lines.ts";
-import { readNotes } from "../../working-copy/switch/notes.ts";
+import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
+import { labelIn, quoteTitle } from "../../../clone/tasks/naming.ts";
+import { type Draft, listDrafts } from "../../../clone/working-copy/switch/drafts.ts";
+import { currentLine, lastSeenTip, trackedBy } from "../../../clone/working-copy/switch/lines.ts";
+import { readNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { outsideTasks, unlandedInHead } from "../overview/unsubmitted.ts";
 import { describeDraft } from "./carry.ts";
 import { nextSubmit } from "./document.ts";
 import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
-import { openWorkingCopy } from "../../working-copy/state.ts";
+import { openWorkingCopy } from "../../../clone/working-copy/state.ts";
 import {
   adviceOnSubmodule,
   describeSubmoduleWork,
   isBlocking,
   uncommittedWork,
-} from "../../working-copy/uncommitted.ts";
+} from "../../../clone/working-copy/uncommitted.ts";
 import { lazily } from "./worktree.ts";
 
 type Verdict = Pick<WaitDocument, "outcome" | "hint" | "command" | "unsubmitted">;

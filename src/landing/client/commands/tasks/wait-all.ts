@@ -1,28 +1,32 @@
 /** `wait --all`: lands until the queue is empty, and says from one snapshot whether any task of the branch is open. */
 import type * as z from "zod/mini";
-import { spell } from "../../../advice/spell.ts";
-import { systemClock } from "../../../platform/clock.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import type { Call, waitOptions } from "../../call/options.ts";
 import { type LandingSession, openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { hasResult } from "../../chain/early.ts";
-import { documentOfResult } from "../../documents.ts";
-import { waitForTicket } from "../../lander/wait-for-ticket.ts";
-import type { ResultDocument } from "../../result-schema.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import { documentOfResult } from "../../../reports/documents/documents.ts";
+import { waitForTicket } from "../../../lander/loop/wait-for-ticket.ts";
+import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
 import { assertNotRewound } from "../../submission/admit/rewound.ts";
 import { readerOf, withNewSnapshot } from "../../submission/sharing/lookup.ts";
 import { requeueReady } from "../../submission/sharing/ready.ts";
-import type { Ledger } from "../../tasks/ledger/derive.ts";
-import { openTasksIn } from "../../tasks/ledger/document.ts";
-import { isAboveCancelled, isResting, offerWithoutParent } from "../../tasks/ledger/open.ts";
-import type { TaskStatusDocument } from "../../tasks/ledger/schema.ts";
-import { describeWindow } from "../../tasks/ledger/window-text.ts";
-import { describeTask } from "../../tasks/naming.ts";
-import { refreshTasks, sharedTaskOf } from "../../tasks/refresh.ts";
-import { isCalledOff, isOpen, type Task, taskState } from "../../tasks/task.ts";
+import type { Ledger } from "../../../clone/tasks/ledger/derive.ts";
+import { openTasksIn } from "../../../clone/tasks/ledger/document.ts";
+import {
+  isAboveCancelled,
+  isResting,
+  offerWithoutParent,
+} from "../../../clone/tasks/ledger/open.ts";
+import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
+import { describeWindow } from "../../../clone/tasks/ledger/window-text.ts";
+import { describeTask } from "../../../clone/tasks/naming.ts";
+import { refreshTasks, sharedTaskOf } from "../../../clone/tasks/refresh.ts";
+import { isCalledOff, isOpen, type Task, taskState } from "../../../clone/tasks/task.ts";
 import { openTasksOf, ownDrafts } from "./document.ts";
 import { ANY_BRANCH, worktreeName } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";

@@ -3,7 +3,7 @@ import * as z from "zod/mini";
 import { assertValidKey } from "../../call/key.ts";
 import { type Call, waitOptions } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
-import type { ResultDocument } from "../../result-schema.ts";
+import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
 import { findKey } from "../overview/find-key.ts";
 import { run as waitForTask } from "../wait.ts";
 

@@ -8,29 +8,29 @@
  * It keeps no state of its own, and it reports a refusal each time until the task is repaired or given up.
  */
 import * as z from "zod/mini";
-import { DEFAULTS } from "../../../advice/command.ts";
-import { spell } from "../../../advice/spell.ts";
-import { systemClock } from "../../../platform/clock.ts";
-import { formatDuration } from "../../../platform/format.ts";
+import { DEFAULTS } from "../../../../advice/command.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { systemClock } from "../../../../platform/clock.ts";
+import { formatDuration } from "../../../../platform/format.ts";
 import { createDeliveryLimit } from "../../call/delivery-limit.ts";
 import { type Call, flag, seconds, waitOptions } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
 import { relayWaiterWarnings } from "../../submission/background/warnings.ts";
 import { adviceOnOutdated } from "../../submission/conclude/follow-repair.ts";
 import { moveToNewestLanding, recoverUpdate } from "../../submission/conclude/update-clone.ts";
 import { overtakingOf, vetoOf } from "../../submission/sharing/objections.ts";
-import { markSeen, updateTicket } from "../../tasks/events.ts";
-import { describeTask, firstTicket, labelOf, wordsFor } from "../../tasks/naming.ts";
-import { continuesReopened } from "../../tasks/reopened.ts";
-import { isOpen, isVetoed, lastTicket, taskState } from "../../tasks/task.ts";
+import { markSeen, updateTicket } from "../../../clone/tasks/events.ts";
+import { describeTask, firstTicket, labelOf, wordsFor } from "../../../clone/tasks/naming.ts";
+import { continuesReopened } from "../../../clone/tasks/reopened.ts";
+import { isOpen, isVetoed, lastTicket, taskState } from "../../../clone/tasks/task.ts";
 import { collectWarnings } from "../../call/warnings.ts";
-import { isOrphaned } from "../../tasks/worktree-id.ts";
-import { askInTurn } from "../../train/broken/advice.ts";
-import { lastSeenTip } from "../../working-copy/switch/lines.ts";
+import { isOrphaned } from "../../../clone/tasks/worktree-id.ts";
+import { askInTurn } from "../../../lander/train/broken/advice.ts";
+import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { adviceOnCancelled } from "./cancelled.ts";
 import { nextSubmit, openTasksOf, ownDrafts } from "./document.ts";
 import { ANY_BRANCH, ownTasks, withQueueFlags, worktreeName } from "./find.ts";
@@ -42,8 +42,8 @@ import { DONE, verdictOnWorktree } from "./unsubmitted.ts";
 import { untilNews, type Waiting, waitOn } from "./watch.ts";
 import { knownConflict } from "./known-conflict.ts";
 import { adviceOnUnsent, createRedelivery, describeDelay } from "./delayed.ts";
-import { isAgentqError } from "../../../errors.ts";
-import { lostBranchError } from "../../tasks/renamed.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { lostBranchError } from "../../../clone/tasks/renamed.ts";
 
 export const OPTIONS = z.extend(waitOptions, {
   waitTimeout: z.optional(seconds(0)),

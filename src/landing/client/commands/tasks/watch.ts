@@ -1,15 +1,15 @@
 /** Drives the queues of a worktree's tasks, all at once, until one of them has news. */
-import { systemClock } from "../../../platform/clock.ts";
+import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
-import { hasResult } from "../../chain/early.ts";
-import { readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { shownNumber } from "../../tasks/naming.ts";
-import { lastTicket, type Task } from "../../tasks/task.ts";
-import type { Doubt } from "../../train/watch-failure.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import { readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { shownNumber } from "../../../clone/tasks/naming.ts";
+import { lastTicket, type Task } from "../../../clone/tasks/task.ts";
+import type { Doubt } from "../../../lander/train/watch-failure.ts";
 import { run as waitForOne } from "../wait.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { withQueueFlags } from "./find.ts";
 import type { Survey } from "./survey.ts";
 

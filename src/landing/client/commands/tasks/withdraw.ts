@@ -1,24 +1,30 @@
 /** Takes tasks out of the queue, for a repair or for good. */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { type LandingSession, openSession, outboxOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { WITHDRAWAL } from "../../chain/decisions.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
+import { WITHDRAWAL } from "../../../queue/chain/decisions.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { policyOf } from "../../submission/admit/clone-view.ts";
 import { requirementOf } from "../../submission/admit/requirement.ts";
 import { cancelIn, closeTask } from "../../submission/deliver/cancel.ts";
 import { deliverOutbox } from "../../submission/deliver/saved.ts";
 import { noteWithdrawal, releaseRepair } from "../../submission/sharing/claims.ts";
 import { withNewSnapshot } from "../../submission/sharing/lookup.ts";
-import { unnotedTicket } from "../../submit/find-ticket.ts";
-import { withdraw as withdrawRecord } from "../../submit/resume.ts";
-import { markTask, updateTicket } from "../../tasks/events.ts";
-import { describeTask } from "../../tasks/naming.ts";
-import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
-import { type Attempt, lastTicket, type Task, tasksAbove, taskState } from "../../tasks/task.ts";
+import { unnotedTicket } from "../../../clone/enqueue/find-ticket.ts";
+import { withdraw as withdrawRecord } from "../../../clone/enqueue/resume.ts";
+import { markTask, updateTicket } from "../../../clone/tasks/events.ts";
+import { describeTask } from "../../../clone/tasks/naming.ts";
+import { mayChange, refreshTasks } from "../../../clone/tasks/refresh.ts";
+import {
+  type Attempt,
+  lastTicket,
+  type Task,
+  tasksAbove,
+  taskState,
+} from "../../../clone/tasks/task.ts";
 import { callOn, ownTasks } from "./find.ts";
 
 /** Opens the call's queue, delivers the saved submissions, and brings its tasks up to date. The named one may be over. */

@@ -1,50 +1,50 @@
 /** Finds out where a worktree is among its tasks, and takes it somewhere else without losing unfinished work. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { isAncestor, mergeBases } from "../../../git/history/history.ts";
-import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
-import { storeTree } from "../../../git/objects/tree-store.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { headTree } from "../../../git/worktree/status.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { overlay } from "../../../merge/overlay.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { isAncestor, mergeBases } from "../../../../git/history/history.ts";
+import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
+import { storeTree } from "../../../../git/objects/tree-store.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { headTree } from "../../../../git/worktree/status.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { overlay } from "../../../../merge/overlay.ts";
 import type { Context } from "../../call/context.ts";
 import { usualBranch } from "../../call/line.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { requirementAt } from "../../checks/read-requirement.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { newCommits } from "../../integrate/provenance/landed.ts";
-import { withStage } from "../../integrate/provenance/tree-edit.ts";
-import { ownChange, taskHistory } from "../../tasks/change.ts";
-import { orElse } from "../../tasks/holdings.ts";
-import type { Position } from "../../tasks/position.ts";
-import type { Task } from "../../tasks/task.ts";
-import { finishRebuild } from "../../working-copy/rebuild/conflict.ts";
+import { requirementAt } from "../../../settings/read-requirement.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { newCommits } from "../../../lander/integrate/provenance/landed.ts";
+import { withStage } from "../../../lander/integrate/provenance/tree-edit.ts";
+import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
+import type { Position } from "../../../clone/tasks/position.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
+import { finishRebuild } from "../../../clone/working-copy/rebuild/conflict.ts";
 import {
   isManagedByJj,
   openWorkingCopy,
   refuseGitOperation,
   refuseReadOnly,
   type WorkingCopy,
-} from "../../working-copy/state.ts";
-import { type Draft, newDraft } from "../../working-copy/switch/drafts.ts";
+} from "../../../clone/working-copy/state.ts";
+import { type Draft, newDraft } from "../../../clone/working-copy/switch/drafts.ts";
 import {
   currentLine,
   isAsLeft,
   lastSeenTip,
   trackedBy,
   withLine,
-} from "../../working-copy/switch/lines.ts";
-import { readNotes, type WorktreeNotes } from "../../working-copy/switch/notes.ts";
+} from "../../../clone/working-copy/switch/lines.ts";
+import { readNotes, type WorktreeNotes } from "../../../clone/working-copy/switch/notes.ts";
 import {
   type StoredFiles,
   storeFiles,
   type Switch,
   switchWorktree,
-} from "../../working-copy/switch/switch.ts";
-import { fetchUpstream } from "../../working-copy/upstream.ts";
-import { aboveCopies, type Copy, countedIn, findCopies } from "../../tasks/copies.ts";
+} from "../../../clone/working-copy/switch/switch.ts";
+import { fetchUpstream } from "../../../clone/working-copy/upstream.ts";
+import { aboveCopies, type Copy, countedIn, findCopies } from "../../../clone/tasks/copies.ts";
 import { worktreeName } from "./find.ts";
 
 export interface Worktree {

@@ -1,13 +1,13 @@
 /** What admission can tell from the clone alone. A shallow or partial clone may lack objects, which must not stop a submit. */
-import type { Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import { isEnabled, type Requirement } from "../../checks/requires.ts";
-import { leadsTo } from "../../storage/same-origin.ts";
+import { isEnabled, type Requirement } from "../../../settings/requires.ts";
+import { leadsTo } from "../../../queue/objects/same-origin.ts";
 import type { Admission } from "./types.ts";
-import { holds, orElse } from "../../tasks/holdings.ts";
-import type { Situation } from "../../tasks/relate.ts";
-import { isForQueue, isOwn } from "../../outbox/matching.ts";
-import type { SubmissionRecord } from "../../outbox/submissions.ts";
+import { holds, orElse } from "../../../clone/tasks/holdings.ts";
+import type { Situation } from "../../../clone/tasks/relate.ts";
+import { isForQueue, isOwn } from "../../../clone/outbox/matching.ts";
+import type { SubmissionRecord } from "../../../clone/outbox/submissions.ts";
 
 export type View = Pick<Admission, "context" | "place" | "session">;
 

@@ -1,27 +1,27 @@
 /** Turns the relations of a candidate to earlier tasks into requests, withdrawals and a question. */
-import type { AgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
+import type { AgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { splitParts } from "../../integrate/provenance/parts.ts";
-import { isPlaceholder, isPlaceholderOfAnyType } from "../../integrate/title.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import type { TaskClaim } from "../../tasks/claim.ts";
-import { endOf, holds } from "../../tasks/holdings.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { splitParts } from "../../../lander/integrate/provenance/parts.ts";
+import { isPlaceholder, isPlaceholderOfAnyType } from "../../../lander/integrate/title.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import type { TaskClaim } from "../../../clone/tasks/claim.ts";
+import { endOf, holds } from "../../../clone/tasks/holdings.ts";
 import {
   plainRequest,
   replacedTicket,
   taskFlagsOf,
   union,
   withFlags,
-} from "../../tasks/inherit.ts";
-import { subjectsOf, titleOf } from "../../tasks/new-work.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
-import { isHeld } from "../../tasks/relate.ts";
-import { inMemory } from "../../tasks/store.ts";
-import { isOnBranch, isVetoed, lastTicket } from "../../tasks/task.ts";
+} from "../../../clone/tasks/inherit.ts";
+import { subjectsOf, titleOf } from "../../../clone/tasks/new-work.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
+import { isHeld } from "../../../clone/tasks/relate.ts";
+import { inMemory } from "../../../clone/tasks/store.ts";
+import { isOnBranch, isVetoed, lastTicket } from "../../../clone/tasks/task.ts";
 import { describeCandidate } from "../prepare/candidate.ts";
 import { objectionOfOthers, overtakingOf, vetoOf } from "../sharing/objections.ts";
 import { repeatedRefusal } from "./dissolved.ts";

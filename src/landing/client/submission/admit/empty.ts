@@ -1,14 +1,20 @@
 /** A submit without a change takes no ticket, because "nothing to land" would pass for a finished task. */
-import { AgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
-import { isMerge, orElse, unlandedCommits } from "../../tasks/holdings.ts";
-import { describeTask, submissionMark } from "../../tasks/naming.ts";
-import { isInQueue, isOnBranch, lastTicket, type Task, taskState } from "../../tasks/task.ts";
-import { readNotes } from "../../working-copy/switch/notes.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { parentsOf, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
+import { describeTask, submissionMark } from "../../../clone/tasks/naming.ts";
+import {
+  isInQueue,
+  isOnBranch,
+  lastTicket,
+  type Task,
+  taskState,
+} from "../../../clone/tasks/task.ts";
+import { readNotes } from "../../../clone/working-copy/switch/notes.ts";
 import type { PipelineOptions, Prepared, Queued } from "../types.ts";
 import { ownRecords, upstreamOf } from "./clone-view.ts";
 import { assertSameKey } from "./key-rule.ts";

@@ -1,18 +1,18 @@
 /** A task never goes backwards: unless the agent names or amends it, no ticket takes its files to an earlier state. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { shortIds } from "../../integrate/earlier-work.ts";
-import { recordedIn } from "../../integrate/provenance/headers.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
-import { outdatedCommits } from "../../tasks/copies.ts";
-import { endOf, isMerge, orElse } from "../../tasks/holdings.ts";
-import { union } from "../../tasks/inherit.ts";
-import { argumentFor, describeTask, fieldsFor, wordsFor } from "../../tasks/naming.ts";
-import { isHeld } from "../../tasks/relate.ts";
-import { heldVersion, placeOfHolding } from "../../tasks/version.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { shortIds } from "../../../lander/integrate/earlier-work.ts";
+import { recordedIn } from "../../../lander/integrate/provenance/headers.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import { outdatedCommits } from "../../../clone/tasks/copies.ts";
+import { endOf, isMerge, orElse } from "../../../clone/tasks/holdings.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import { argumentFor, describeTask, fieldsFor, wordsFor } from "../../../clone/tasks/naming.ts";
+import { isHeld } from "../../../clone/tasks/relate.ts";
+import { heldVersion, placeOfHolding } from "../../../clone/tasks/version.ts";
 import type { Related, Stack } from "./stack.ts";
 
 /** @throws `earlier-work` */

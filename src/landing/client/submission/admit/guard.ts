@@ -1,16 +1,16 @@
-/** Applies the guard of submit/guard.ts to a call. */
-import { AgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { originUrl } from "../../../git/transport/origin.ts";
-import type { Oid } from "../../../git/types.ts";
-import { landingsOf } from "../../chain/early.ts";
-import { isBehindGap } from "../../chain/messages.ts";
-import type { Queue, Snapshot } from "../../chain/snapshot.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { guard, type GuardOptions } from "../../submit/guard.ts";
-import type { Destination } from "../../submit/unlanded-secrets.ts";
+/** Applies the guard of enqueue/guard.ts to a call. */
+import { AgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { originUrl } from "../../../../git/transport/origin.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { landingsOf } from "../../../queue/chain/early.ts";
+import { isBehindGap } from "../../../queue/chain/messages.ts";
+import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { guard, type GuardOptions } from "../../../clone/enqueue/guard.ts";
+import type { Destination } from "../../../clone/enqueue/unlanded-secrets.ts";
 import type { Context } from "../../call/context.ts";
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 
 /** Null if the origin cannot be reached. */
 type Target = { readonly queue: Queue; readonly snapshot: Snapshot } | null;
@@ -46,7 +46,7 @@ async function assertNotPurged(
   commits: readonly Oid[],
 ): Promise<void> {
   if (removedHead === undefined) return;
-  const { readRemoved } = await import("../../chain/removed.ts");
+  const { readRemoved } = await import("../../../queue/chain/removed.ts");
   const { purged } = await readRemoved(queue.origin, removedHead, context.signal);
   const found = commits.find((commit) => purged?.has(commit))?.slice(0, 12);
   if (found === undefined) return;

@@ -1,10 +1,10 @@
 /** A key has one task, and a task has one key. sharing/key.ts finds the task that has the request's. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { describeTask, fieldsFor } from "../../tasks/naming.ts";
-import { type Task, taskState } from "../../tasks/task.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { describeTask, fieldsFor } from "../../../clone/tasks/naming.ts";
+import { type Task, taskState } from "../../../clone/tasks/task.ts";
 import type { Admission } from "./types.ts";
 
 /**

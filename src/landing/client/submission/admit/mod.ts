@@ -1,16 +1,16 @@
 /** Decides whether a request may be queued. Every route asks here. It changes neither the queue nor the outbox. */
 import { tasksOf } from "../../call/tasks.ts";
 import { askAboutOtherBranch } from "./other-branch.ts";
-import { type AgentqError, isAgentqError } from "../../../errors.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { assertBranchExists } from "../../submit/new-branch.ts";
+import { type AgentqError, isAgentqError } from "../../../../errors.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { assertBranchExists } from "../../../clone/enqueue/new-branch.ts";
 import { assertDeliverable, isCreatedByOutbox } from "../deliver/offline.ts";
 import { examineEarlierWork } from "./earlier-work.ts";
 import { guardRequest } from "./guard.ts";
 import { assertOwnWork } from "./own-work.ts";
 import { objectionToRebases } from "./rebases.ts";
 import type { Admission, Admitted, Replacing } from "./types.ts";
-import { union } from "../../tasks/inherit.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
 import { assertNotStranded } from "./stranded.ts";
 
 /**

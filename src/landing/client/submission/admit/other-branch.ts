@@ -2,17 +2,17 @@
  * Asks before the commits of another published branch are squashed or rebased. History would not show that they were
  * merged, so the next merge between the two branches would apply them again, and bring back what was deleted since.
  */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { commitInfo, commitsBetween } from "../../../git/history/history.ts";
-import { readReflog } from "../../../git/refs/reflog.ts";
-import type { Oid } from "../../../git/types.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { commitInfo, commitsBetween } from "../../../../git/history/history.ts";
+import { readReflog } from "../../../../git/refs/reflog.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { wasCreatedByPush } from "../../call/foreign-branch.ts";
-import { type BranchConfig, branchConfigAt } from "../../checks/branch-config.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
-import { leadsTo } from "../../storage/same-origin.ts";
-import { orElse } from "../../tasks/holdings.ts";
+import { type BranchConfig, branchConfigAt } from "../../../settings/branch-config.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import { leadsTo } from "../../../queue/objects/same-origin.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 import { contains, upstreamOf } from "./clone-view.ts";
 import { surveyOf } from "./own-work.ts";
 import type { Admission } from "./types.ts";

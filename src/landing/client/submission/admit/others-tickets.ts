@@ -1,15 +1,15 @@
 /** Finds the tickets of other clones that a candidate is built on. The origin is asked only if it has commits from elsewhere. */
-import { commitInfo } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { hasResult, resultsSince } from "../../chain/early.ts";
-import type { After } from "../../chain/message-schemas.ts";
-import { isBehindGap } from "../../chain/messages.ts";
-import { ticketsFrom } from "../../chain/read-ahead.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { holds } from "../../tasks/holdings.ts";
+import { commitInfo } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { hasResult, resultsSince } from "../../../queue/chain/early.ts";
+import type { After } from "../../../queue/chain/message-schemas.ts";
+import { isBehindGap } from "../../../queue/chain/messages.ts";
+import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { cloneHistory } from "../../../lander/integrate/provenance/reflog.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
 import type { Stack } from "./stack.ts";
 import type { Admission } from "./types.ts";
 

@@ -3,33 +3,33 @@
  * too, but only the clone's reflog knows of amends, and a removed commit must not be pushed to the origin again.
  */
 import { join } from "node:path";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { commitsBetween, isAncestor, mergeBases } from "../../../git/history/history.ts";
-import type { Oid, Origin } from "../../../git/types.ts";
-import { hash } from "../../../platform/hash.ts";
-import { openEntryCache } from "../../chain/entry-cache.ts";
-import { needsSync, REASONS } from "../../chain/reasons.ts";
-import type { Removed } from "../../chain/removed.ts";
-import { recordedIn } from "../../integrate/provenance/headers.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { commitsBetween, isAncestor, mergeBases } from "../../../../git/history/history.ts";
+import type { Oid, Origin } from "../../../../git/types.ts";
+import { hash } from "../../../../platform/hash.ts";
+import { openEntryCache } from "../../../queue/chain/entry-cache.ts";
+import { needsSync, REASONS } from "../../../queue/chain/reasons.ts";
+import type { Removed } from "../../../queue/chain/removed.ts";
+import { recordedIn } from "../../../lander/integrate/provenance/headers.ts";
 import {
   type CloneHistory,
   cloneHistory,
   isFirstHand,
   madeAnyOf,
   replacesOneCommit,
-} from "../../integrate/provenance/reflog.ts";
-import type { Provenance, TicketFacts } from "../../integrate/provenance/survey.ts";
-import type { WorkingObjects } from "../../storage/working-objects.ts";
-import type { WaitingTicket } from "../../integrate/types.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
-import { trackedTip } from "../../storage/tracked-tip.ts";
-import { trackingRefOf } from "../../working-copy/tracking.ts";
+} from "../../../lander/integrate/provenance/reflog.ts";
+import type { Provenance, TicketFacts } from "../../../lander/integrate/provenance/survey.ts";
+import type { WorkingObjects } from "../../../queue/objects/working-objects.ts";
+import type { WaitingTicket } from "../../../lander/integrate/types.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import { trackedTip } from "../../../queue/objects/tracked-tip.ts";
+import { trackingRefOf } from "../../../clone/working-copy/tracking.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
-import { isMarked, isRewritten, summaryOf } from "../../integrate/provenance/commits.ts";
+import { isMarked, isRewritten, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { isInQueue, lastTicket, type Task } from "../../tasks/task.ts";
+import { isInQueue, lastTicket, type Task } from "../../../clone/tasks/task.ts";
 import { contains, policyOf } from "./clone-view.ts";
 import type { Admission } from "./types.ts";
 
@@ -90,7 +90,7 @@ async function assertNeedsNoSync(
   { objects, provenance }: { objects: WorkingObjects; provenance: Provenance },
 ): Promise<void> {
   const lazily = <T>(work: () => T): Promise<T> => objects.withLazyFetch(work, context.signal);
-  const { objectionTo } = await import("../../integrate/provenance/objection.ts");
+  const { objectionTo } = await import("../../../lander/integrate/provenance/objection.ts");
   const objection = await lazily(() => objectionTo(objects, provenance, false));
   if (objection === null) return;
   if (objection.reason === REASONS.removed) {
@@ -98,7 +98,7 @@ async function assertNeedsNoSync(
     const { assertNotRewound } = await import("./rewound.ts");
     await assertNotRewound(context, session);
   }
-  const { choiceIn } = await import("../../working-copy/rebuild/choice.ts");
+  const { choiceIn } = await import("../../../clone/working-copy/rebuild/choice.ts");
   const clone = context.repository();
   const head = clone.head().oid!;
   const submit = spell("submit", submitFlags(request, request.candidate));
@@ -197,7 +197,7 @@ async function cachedRemoved(
   context: Context,
   { origin, snapshot }: LandingSession,
 ): Promise<Removed> {
-  const { readRemoved } = await import("../../chain/removed.ts");
+  const { readRemoved } = await import("../../../queue/chain/removed.ts");
   const state = stateOrNull(context);
   if (state === null) return await readRemoved(origin, snapshot.removedHead, context.signal);
   const name = `${hash("sha256", origin.url).slice(0, 16)}-removed`;
@@ -220,9 +220,9 @@ export async function surveyOf(
   head: Oid,
   { waiting = [], ticket }: { waiting?: readonly WaitingTicket[]; ticket?: TicketFacts },
 ) {
-  const { recordsOf } = await import("../../integrate/provenance/queue.ts");
-  const { survey } = await import("../../integrate/provenance/survey.ts");
-  const { createWorkingObjects } = await import("../../storage/working-objects.ts");
+  const { recordsOf } = await import("../../../lander/integrate/provenance/queue.ts");
+  const { survey } = await import("../../../lander/integrate/provenance/survey.ts");
+  const { createWorkingObjects } = await import("../../../queue/objects/working-objects.ts");
   const { signal } = context;
   const { origin, queue, snapshot } = session;
   const tip = snapshot.tip!;

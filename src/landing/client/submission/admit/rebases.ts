@@ -1,18 +1,18 @@
 /** Runs the gate on the rebases that a task went through in the clone. A lander never sees the original commits. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import type { CommitReader } from "../../../git/history/history.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import type { Oid } from "../../../git/types.ts";
-import type { GateVerdict } from "../../../merge/gate.ts";
-import type { Rebase } from "../../../merge/gate/rebases.ts";
-import { byteString } from "../../../merge/state.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { generatorLookup } from "../../integrate/generators.ts";
-import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
-import { rebasesBehind } from "../../integrate/provenance/rebases.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import type { CommitReader } from "../../../../git/history/history.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { GateVerdict } from "../../../../merge/gate.ts";
+import type { Rebase } from "../../../../merge/gate/rebases.ts";
+import { byteString } from "../../../../merge/state.ts";
+import { branchConfigAt } from "../../../settings/branch-config.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { generatorLookup } from "../../../lander/integrate/generators.ts";
+import { mergeOptionsAt } from "../../../lander/integrate/provenance/commits.ts";
+import { rebasesBehind } from "../../../lander/integrate/provenance/rebases.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 import { upstreamOf } from "./clone-view.ts";
 import type { EarlierWork } from "./earlier-work.ts";
 import type { Admission } from "./types.ts";
@@ -60,7 +60,7 @@ async function judgeTask(
   if (rebases.length === 0) return { ok: true };
   const tip = session?.snapshot.tip;
   if (!tip) return await judgeAt(clone.objects, upstream, admission, request, rebases);
-  const { createWorkingObjects } = await import("../../storage/working-objects.ts");
+  const { createWorkingObjects } = await import("../../../queue/objects/working-objects.ts");
   const objects = createWorkingObjects(session.origin, clone.objects);
   const judge = (commit: Oid): Promise<GateVerdict> =>
     objects.withLazyFetch(
@@ -81,7 +81,7 @@ async function judgeAt(
   request: SubmitRequest,
   rebases: readonly Rebase[],
 ): Promise<GateVerdict> {
-  const { checkRebases } = await import("../../../merge/gate/rebases.ts");
+  const { checkRebases } = await import("../../../../merge/gate/rebases.ts");
   const config = branchConfigAt(objects, tip);
   const flags = submitFlags(request, context.repository().head().oid);
   const superseded = new Set<string>();

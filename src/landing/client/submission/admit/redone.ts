@@ -4,24 +4,24 @@
  * changes too. It then replaces the old one if it has all of its files, or its subject and no other file. Otherwise `submit` asks,
  * as it does about other changes to the same file under the same subject.
  */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import type { Oid } from "../../../git/types.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import { spell } from "../../../advice/spell.ts";
-import { findResult } from "../../chain/early.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import { repeatsChanges } from "../../integrate/provenance/repeats.ts";
-import { isPlaceholder } from "../../integrate/title.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
-import type { SubmissionRecord } from "../../outbox/submissions.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { repeatsChanges } from "../../../lander/integrate/provenance/repeats.ts";
+import { isPlaceholder } from "../../../lander/integrate/title.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import type { SubmissionRecord } from "../../../clone/outbox/submissions.ts";
 import { dropCommand } from "../deliver/record-clone.ts";
 import { contains, policyOf } from "./clone-view.ts";
 import type { Reset } from "./dissolved.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { readControl } from "../../lease/control.ts";
-import { stateOf } from "../../outbox/state.ts";
+import { readControl } from "../../../queue/lease/control.ts";
+import { stateOf } from "../../../clone/outbox/state.ts";
 import type { Admission } from "./types.ts";
 
 /** @throws `earlier-work` if that is uncertain, `needs-sync` if the old commit has landed with more than the new one has */

@@ -1,12 +1,12 @@
 /** Finds out, without a lander, whether the queue is stopped because the branch lost a landed commit. */
-import { newestResult } from "../../chain/early.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { branchRewound } from "../../lander/rewound.ts";
-import { anchorOf, isRewound, lastLanded } from "../../lease/branch-state.ts";
-import { readControl } from "../../lease/control.ts";
+import { newestResult } from "../../../queue/chain/early.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { branchRewound } from "../../../lander/loop/rewound.ts";
+import { anchorOf, isRewound, lastLanded } from "../../../queue/lease/branch-state.ts";
+import { readControl } from "../../../queue/lease/control.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, reaches } from "../../call/session.ts";
-import { readPastStaleTip } from "../../lease/stale-tip.ts";
+import { readPastStaleTip } from "../../../queue/lease/stale-tip.ts";
 
 /** @throws `branch-rewound` */
 export async function assertNotRewound(

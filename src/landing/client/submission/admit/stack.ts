@@ -1,15 +1,15 @@
 /** Gathers the facts about a candidate and its clone's tasks, and has tasks/relate.ts decide. */
-import { AgentqError } from "../../../errors.ts";
-import { spell } from "../../../advice/spell.ts";
-import type { Oid } from "../../../git/types.ts";
-import { removeFile } from "../../../platform/fs/remove-file.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { spell } from "../../../../advice/spell.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { removeFile } from "../../../../platform/fs/remove-file.ts";
 import { stateOrNull } from "../../call/session.ts";
-import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { cloneHistory, rewrittenCommits } from "../../integrate/provenance/reflog.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { stateOf } from "../../outbox/state.ts";
-import { adopt, notesToAdopt, readOldNotes, type Work } from "../../tasks/adopt.ts";
+import { isMergeRefusal, needsSync, REASONS } from "../../../queue/chain/reasons.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { cloneHistory, rewrittenCommits } from "../../../lander/integrate/provenance/reflog.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { stateOf } from "../../../clone/outbox/state.ts";
+import { adopt, notesToAdopt, readOldNotes, type Work } from "../../../clone/tasks/adopt.ts";
 import {
   findHoldings,
   type Holding,
@@ -17,18 +17,23 @@ import {
   orElse,
   unlandedCommits,
   withoutLandedCopies,
-} from "../../tasks/holdings.ts";
-import { hasSameMessage, kindOfWork, looksRedone, looksRepaired } from "../../tasks/new-work.ts";
-import { mayChange, refreshTasks } from "../../tasks/refresh.ts";
+} from "../../../clone/tasks/holdings.ts";
+import {
+  hasSameMessage,
+  kindOfWork,
+  looksRedone,
+  looksRepaired,
+} from "../../../clone/tasks/new-work.ts";
+import { mayChange, refreshTasks } from "../../../clone/tasks/refresh.ts";
 import {
   isHeld,
   relate,
   type Relation,
   type Situation,
   type TaskFacts,
-} from "../../tasks/relate.ts";
-import { continuesReopened } from "../../tasks/reopened.ts";
-import type { TaskStore } from "../../tasks/store.ts";
+} from "../../../clone/tasks/relate.ts";
+import { continuesReopened } from "../../../clone/tasks/reopened.ts";
+import type { TaskStore } from "../../../clone/tasks/store.ts";
 import {
   findTasks,
   isCalledOff,
@@ -37,7 +42,7 @@ import {
   type Task,
   tasksAbove,
   taskState,
-} from "../../tasks/task.ts";
+} from "../../../clone/tasks/task.ts";
 import { ownRecords, policyOf, upstreamOf } from "./clone-view.ts";
 import { findDissolved, resetsBefore } from "./dissolved.ts";
 import type { Admission } from "./types.ts";

@@ -1,13 +1,13 @@
 /** Keeps the tasks of a renamed default branch from landing on the new one as a part of other work. */
-import type { Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { openQueue } from "../../chain/snapshot.ts";
-import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
-import { holds, orElse } from "../../tasks/holdings.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
-import { hasLostBranch, lostBranchError } from "../../tasks/renamed.ts";
-import { isInQueue, isOpen, isUnacknowledged, type Task } from "../../tasks/task.ts";
+import { openQueue } from "../../../queue/chain/snapshot.ts";
+import { rewrittenCommits } from "../../../lander/integrate/provenance/reflog.ts";
+import { holds, orElse } from "../../../clone/tasks/holdings.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
+import { hasLostBranch, lostBranchError } from "../../../clone/tasks/renamed.ts";
+import { isInQueue, isOpen, isUnacknowledged, type Task } from "../../../clone/tasks/task.ts";
 import { policyOf, upstreamOf } from "./clone-view.ts";
 import type { Admission } from "./types.ts";
 

@@ -1,13 +1,13 @@
 /** What admission takes and gives. */
-import type { AgentqError } from "../../../errors.ts";
+import type { AgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import type { Requirement } from "../../checks/requires.ts";
-import type { SubmitPlace } from "../../outbox/matching.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import type { Outbox } from "../../outbox/submissions.ts";
-import type { TaskClaim } from "../../tasks/claim.ts";
-import type { Attempt, Task } from "../../tasks/task.ts";
+import type { Requirement } from "../../../settings/requires.ts";
+import type { SubmitPlace } from "../../../clone/outbox/matching.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import type { Outbox } from "../../../clone/outbox/submissions.ts";
+import type { TaskClaim } from "../../../clone/tasks/claim.ts";
+import type { Attempt, Task } from "../../../clone/tasks/task.ts";
 import type { Stack } from "./stack.ts";
 
 /** Its `requires` comes from requirement.ts. */

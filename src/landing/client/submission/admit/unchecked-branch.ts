@@ -1,7 +1,7 @@
 /** A branch that was cut before agentq was set up has no settings, so a ticket would land there without a check. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import type { Oid, Origin } from "../../../git/types.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import type { Oid, Origin } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { readingTrees } from "../../call/read-trees.ts";
 import type { LandingSession } from "../../call/session.ts";
@@ -10,9 +10,9 @@ import {
   branchConfigEntry,
   CONFIG_FILE,
   readBranchConfig,
-} from "../../checks/branch-config.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
+} from "../../../settings/branch-config.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 
 /** Null if the branch or the request has settings or a check, or if the default branch does not ask for this stop. */
 export async function objectionToUnchecked(

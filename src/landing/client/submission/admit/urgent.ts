@@ -1,9 +1,9 @@
 /** What `submit` does for an urgent ticket before it queues it. */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { branchConfigAt, STOP_OLD_LANDERS } from "../../checks/branch-config.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import type { Outbox } from "../../outbox/submissions.ts";
-import { readingTip } from "../../workspace/read-tip.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { branchConfigAt, STOP_OLD_LANDERS } from "../../../settings/branch-config.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import type { Outbox } from "../../../clone/outbox/submissions.ts";
+import { readingTip } from "../../../lander/workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, recentRepository } from "../../call/session.ts";
 import { withoutWaiting } from "./without-waiting.ts";

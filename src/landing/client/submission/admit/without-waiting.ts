@@ -1,23 +1,23 @@
 /** Separates an urgent change from the waiting tickets that it was committed on. */
-import { AgentqError } from "../../../errors.ts";
-import { mergeBases } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { mergeOptionsAt, summaryOf } from "../../integrate/provenance/commits.ts";
-import { withRewrites } from "../../integrate/provenance/landed.ts";
-import { describeCommits } from "../../integrate/provenance/objection.ts";
-import { overtakenBy } from "../../integrate/provenance/queue.ts";
-import { type Replay, replay } from "../../integrate/provenance/replay.ts";
-import type { Provenance } from "../../integrate/provenance/survey.ts";
-import { isForQueue, isOwn } from "../../outbox/matching.ts";
-import type { Outbox } from "../../outbox/submissions.ts";
-import type { WorkingObjects } from "../../storage/working-objects.ts";
-import { commitSteps } from "../../working-copy/rebuild/rebuild.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { mergeBases } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { withRewrites } from "../../../lander/integrate/provenance/landed.ts";
+import { describeCommits } from "../../../lander/integrate/provenance/objection.ts";
+import { overtakenBy } from "../../../lander/integrate/provenance/queue.ts";
+import { type Replay, replay } from "../../../lander/integrate/provenance/replay.ts";
+import type { Provenance } from "../../../lander/integrate/provenance/survey.ts";
+import { isForQueue, isOwn } from "../../../clone/outbox/matching.ts";
+import type { Outbox } from "../../../clone/outbox/submissions.ts";
+import type { WorkingObjects } from "../../../queue/objects/working-objects.ts";
+import { commitSteps } from "../../../clone/working-copy/rebuild/rebuild.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 import { surveyOf } from "./own-work.ts";
 
 /**

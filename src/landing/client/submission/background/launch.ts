@@ -1,11 +1,11 @@
 /** Leaves the ticket of `submit --background` to a detached waiter. Nothing depends on that process. */
 import { basename, dirname } from "node:path";
 import process from "node:process";
-import { nodeChildProcess } from "../../../platform/builtins.ts";
-import { canLockOpen } from "../../../platform/fs/flock.ts";
-import { helperCommand, WAITER_ARGUMENT } from "../../../platform/process/self.ts";
-import { VERSION } from "../../../platform/version.ts";
-import type { Queue } from "../../chain/snapshot.ts";
+import { nodeChildProcess } from "../../../../platform/builtins.ts";
+import { canLockOpen } from "../../../../platform/fs/flock.ts";
+import { helperCommand, WAITER_ARGUMENT } from "../../../../platform/process/self.ts";
+import { VERSION } from "../../../../platform/version.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
 import type { Pipeline, PipelineOptions } from "../types.ts";
 import type { Settings } from "../../call/context.ts";
 import { identifyingVariables, waiterVariables } from "./environment.ts";

@@ -5,25 +5,25 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { retryAfterMs } from "../../../git/transport/protocol/again.ts";
-import { systemClock } from "../../../platform/clock.ts";
-import { errnoOf } from "../../../platform/fs/durable.ts";
-import { lockOpen } from "../../../platform/fs/flock.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { retryAfterMs } from "../../../../git/transport/protocol/again.ts";
+import { systemClock } from "../../../../platform/clock.ts";
+import { errnoOf } from "../../../../platform/fs/durable.ts";
+import { lockOpen } from "../../../../platform/fs/flock.ts";
 import { finishBackgroundWork } from "../../call/background-work.ts";
 import { createContext, repositoryOpener, toAgentqError } from "../../call/context.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { openSession } from "../../call/session.ts";
-import { withoutSecrets } from "../../../secrets/redactor.ts";
+import { withoutSecrets } from "../../../../secrets/redactor.ts";
 import { ASSIGNMENT_VARIABLE, type WaiterAssignment } from "./launch.ts";
 import { ticketsIn, writeNote } from "./registry.ts";
 import { createSubmitters } from "./submitters.ts";
 import { WATCH_MS, whenUnchanged } from "./time-limit.ts";
-import { mayPass } from "../../chain/passing-refusal.ts";
-import { createPatience } from "../../lander/patience.ts";
-import { isOutage } from "../../lander/polling.ts";
-import { waitForTicket } from "../../lander/wait-for-ticket.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
+import { mayPass } from "../../../queue/chain/passing-refusal.ts";
+import { createPatience } from "../../../lander/loop/patience.ts";
+import { isOutage } from "../../../lander/loop/polling.ts";
+import { waitForTicket } from "../../../lander/loop/wait-for-ticket.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
 import { rereadUnlessRenamed } from "../lost-branch.ts";
 
 /** A sandbox or container that ends with the call has done so by then, before anything is claimed. */

@@ -12,11 +12,11 @@ import fs from "node:fs";
 import { hash } from "node:crypto";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
-import { errnoOf } from "../../../platform/fs/durable.ts";
-import { lockOpen } from "../../../platform/fs/flock.ts";
-import { temporaryPath } from "../../../platform/fs/temporary.ts";
-import { hasResult } from "../../chain/early.ts";
-import type { Queue, Snapshot } from "../../chain/snapshot.ts";
+import { errnoOf } from "../../../../platform/fs/durable.ts";
+import { lockOpen } from "../../../../platform/fs/flock.ts";
+import { temporaryPath } from "../../../../platform/fs/temporary.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
 
 const noteSchema = z.object({ pid: z.nullable(z.int()), error: z.nullable(z.string()) });
 type Note = z.infer<typeof noteSchema>;

@@ -1,10 +1,10 @@
 /** Lets one waiter act for all worktrees of a clone: a run gets its submitter's files, and its submitters get its warnings. */
 import process from "node:process";
-import { isAgentqError } from "../../../errors.ts";
-import { openRepository, type Repository } from "../../../git/repository/repository.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { openRepository, type Repository } from "../../../../git/repository/repository.ts";
 import { isSameDirectory } from "../../call/session.ts";
-import { withoutSecrets } from "../../../secrets/redactor.ts";
-import type { Submitter } from "../../workspace/clone-workspace.ts";
+import { withoutSecrets } from "../../../../secrets/redactor.ts";
+import type { Submitter } from "../../../lander/workspace/clone-workspace.ts";
 import { ticketsIn, worktreeOfTicket } from "./registry.ts";
 import { keepWarning } from "./warnings.ts";
 

@@ -1,6 +1,6 @@
 /** Ends a waiter whose tickets make no progress. */
 import fs from "node:fs";
-import { startAwakeTimer } from "../../../platform/process/awake-timer.ts";
+import { startAwakeTimer } from "../../../../platform/process/awake-timer.ts";
 
 export const WATCH_MS = 500;
 

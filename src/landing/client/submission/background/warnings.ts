@@ -2,9 +2,9 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { errnoOf } from "../../../platform/fs/durable.ts";
-import { temporaryPath } from "../../../platform/fs/temporary.ts";
-import { hash } from "../../../platform/hash.ts";
+import { errnoOf } from "../../../../platform/fs/durable.ts";
+import { temporaryPath } from "../../../../platform/fs/temporary.ts";
+import { hash } from "../../../../platform/hash.ts";
 import type { Context } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
 

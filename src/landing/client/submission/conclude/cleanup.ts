@@ -1,8 +1,8 @@
 /** Deletes finished submissions from the outbox. */
-import { ticketOf } from "../../submit/find-ticket.ts";
-import { AgentqError } from "../../../errors.ts";
-import { isForQueue, isSame } from "../../outbox/matching.ts";
-import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
+import { ticketOf } from "../../../clone/enqueue/find-ticket.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { isForQueue, isSame } from "../../../clone/outbox/matching.ts";
+import type { Outbox, SubmissionRecord } from "../../../clone/outbox/submissions.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
 import { rememberBranch } from "../../call/branch.ts";

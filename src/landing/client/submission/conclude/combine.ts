@@ -1,8 +1,8 @@
 /** Work that was submitted above a failed task may have been its fix. Only the agent knows. */
-import { spell } from "../../../advice/spell.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import type { ResultDocument } from "../../result-schema.ts";
-import { firstTicket } from "../../tasks/naming.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
+import { firstTicket } from "../../../clone/tasks/naming.ts";
 import {
   isCalledOff,
   lastTicket,
@@ -10,7 +10,7 @@ import {
   tasksAbove,
   tasksBelow,
   taskState,
-} from "../../tasks/task.ts";
+} from "../../../clone/tasks/task.ts";
 
 /** The command that makes one task of a failed one and the next above it. @param reported either of the two */
 export function offerToCombine(tasks: readonly Task[], reported: Task): ResultDocument["combine"] {

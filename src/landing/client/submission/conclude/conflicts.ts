@@ -1,20 +1,20 @@
 /** Helps a submitter with conflicts: predicts them, leaves the merge in progress, or names the commands. */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { isAncestor } from "../../../git/history/history.ts";
-import { hasHalfWrittenMerge } from "../../../git/merge-state/in-progress-journal.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import type { Oid } from "../../../git/types.ts";
-import { spell } from "../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { isAncestor } from "../../../../git/history/history.ts";
+import { hasHalfWrittenMerge } from "../../../../git/merge-state/in-progress-journal.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { spell } from "../../../../advice/spell.ts";
 import { ownTicketName } from "../../call/ticket-name.ts";
-import { findResult, landingsOf } from "../../chain/early.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { readControl } from "../../lease/control.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { isManagedByJj } from "../../working-copy/state.ts";
+import { findResult, landingsOf } from "../../../queue/chain/early.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { readControl } from "../../../queue/lease/control.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { isManagedByJj } from "../../../clone/working-copy/state.ts";
 import type { Context } from "../../call/context.ts";
 import { trackBranch } from "./results.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { REASONS } from "../../chain/reasons.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
 
 export interface WaitingTicket {
   readonly ticket: number;
@@ -48,7 +48,7 @@ export async function warnOfConflict(
     }
     const { objects } = repository;
     if (!objects.has(candidate) || objects.has(tip) && isAncestor(objects, tip, candidate)) return;
-    const { previewConflicts } = await import("../../working-copy/preview.ts");
+    const { previewConflicts } = await import("../../../clone/working-copy/preview.ts");
     const landings = () => landingsOf(queue.chains, snapshot, signal);
     const merge = { tip, candidate, landings };
     const { paths, areGenerated } = await previewConflicts(repository, origin, merge, signal);
@@ -91,7 +91,7 @@ export async function offerResolution(
     suggestMerge(context, session, document);
     return false;
   }
-  const { leaveRefusedMerge } = await import("../../submit/leave-merge.ts");
+  const { leaveRefusedMerge } = await import("../../../clone/enqueue/leave-merge.ts");
   const { queue, origin } = session;
   const snapshot = await readSnapshot(queue, signal);
   const { tip } = snapshot;

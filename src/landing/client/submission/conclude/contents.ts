@@ -1,12 +1,12 @@
 /** Adds to a result what its submitter needs to recognize it: the title and the files. */
-import { isAgentqError } from "../../../errors.ts";
-import { pathText } from "../../../merge/state.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { pathText } from "../../../../merge/state.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import type { ResultEntry } from "../../chain/chain.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import type { ResultEntry } from "../../../queue/chain/chain.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 
 /** How many paths a document lists. */
 const MAX_PATHS = 100;

@@ -1,12 +1,12 @@
 /** Tells an agent what a person has decided about its refused ticket, or has yet to decide. */
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { describeClosing } from "../../chain/decision-text.ts";
-import { decisionOn, isClosing } from "../../chain/decisions.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { taskOrTicketName } from "../../chain/task-names.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import { describeClosing } from "../../../queue/chain/decision-text.ts";
+import { decisionOn, isClosing } from "../../../queue/chain/decisions.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { taskOrTicketName } from "../../../queue/chain/task-names.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 
 /** In both cases the advice to repair the task is replaced. */
 export async function withDecision(

@@ -1,17 +1,17 @@
 /** Tells an author which of its files another clone's repair has left out of the landing. */
-import { isAgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
-import { pathText } from "../../../merge/state.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { pathText } from "../../../../merge/state.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { withWarnings } from "../../documents.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import type { ResultDocument } from "../../result-schema.ts";
-import { createWorkingObjects } from "../../storage/working-objects.ts";
-import { ownChange, taskHistory } from "../../tasks/change.ts";
-import type { Task } from "../../tasks/task.ts";
+import { withWarnings } from "../../../reports/documents/documents.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
+import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
+import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
 
 export async function withDroppedFiles(
   context: Context,

@@ -1,12 +1,12 @@
 /** What every route does with a result: remember it, repair or report it, delete its records, and update the clone. */
 import type { Call } from "../../call/options.ts";
 import { worktreeOf } from "../../call/session.ts";
-import type { ResultEntry } from "../../chain/chain.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { withWarnings } from "../../documents.ts";
-import { termsOf } from "../../outbox/request.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import type { ResultEntry } from "../../../queue/chain/chain.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { withWarnings } from "../../../reports/documents/documents.ts";
+import { termsOf } from "../../../clone/outbox/request.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import type { Awaited } from "../await.ts";
 import { warnOfLandedCaseClashes } from "../notices/name-case.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
@@ -20,10 +20,10 @@ import { adoptRefused, noteResult, noteSeen, withTask } from "./task.ts";
 import { concludeResult } from "./results.ts";
 import { updateClone } from "./update-clone.ts";
 import { taskWithAlternative } from "../resolution/follow.ts";
-import { isEnabled } from "../../checks/requires.ts";
+import { isEnabled } from "../../../settings/requires.ts";
 import { requirementOf } from "../admit/requirement.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { taskState, unsettledRepairs } from "../../tasks/task.ts";
+import { taskState, unsettledRepairs } from "../../../clone/tasks/task.ts";
 
 export type Conclusion = { readonly document: ResultDocument } | { readonly repair: Prepared };
 

@@ -1,11 +1,11 @@
 /** Once another clone has landed a task, its author's worktree still has the version that was refused. */
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { describeTask } from "../../tasks/naming.ts";
-import { lastTicket, type Task } from "../../tasks/task.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { describeTask } from "../../../clone/tasks/naming.ts";
+import { lastTicket, type Task } from "../../../clone/tasks/task.ts";
 import { recordOf } from "./step.ts";
 import { updateClone } from "./update-clone.ts";
 

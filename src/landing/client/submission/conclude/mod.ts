@@ -1,6 +1,10 @@
 /** Ends a submit or a wait. A submit that does not wait has no result, so the code for one is loaded on demand. */
-import { documentOfCancelled, documentOfQueued, withWarnings } from "../../documents.ts";
-import type { ResultDocument } from "../../schemas.ts";
+import {
+  documentOfCancelled,
+  documentOfQueued,
+  withWarnings,
+} from "../../../reports/documents/documents.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import type { Admission } from "../admit/types.ts";
 import type { Awaited } from "../await.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
@@ -39,7 +43,7 @@ async function reportPending(
   if (tasks.length > 0) {
     // A run that is overdue gives no basis for an estimate.
     const remaining = outlook?.slowRun ? undefined : outlook?.remaining;
-    const { describeProgress } = await import("../../train/progress-text.ts");
+    const { describeProgress } = await import("../../../lander/train/progress-text.ts");
     pending.progress = describeProgress(
       tasks.map((one) => ({ ...one, remainingMs: remaining?.get(one.ticket) })),
     );

@@ -1,13 +1,13 @@
 /** One more look at the queue, for a call whose time is up. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
-import { hasResult } from "../../chain/early.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
-import { readControl } from "../../lease/control.ts";
-import { type SlowRun, slowRunAhead, timeLeft } from "../../reports/estimate.ts";
-import { configAtTip, localRuns, recordedRuns } from "../../reports/surroundings.ts";
-import { statusOf } from "../../status.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import { readControl } from "../../../queue/lease/control.ts";
+import { type SlowRun, slowRunAhead, timeLeft } from "../../../reports/estimate.ts";
+import { configAtTip, localRuns, recordedRuns } from "../../../reports/surroundings.ts";
+import { statusOf } from "../../../reports/documents/status.ts";
 
 /** An estimate reads the tickets ahead. */
 const MAX_AHEAD = 100;

@@ -1,13 +1,13 @@
 /** Finds out whether a task's own check may have failed for lack of an install. */
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 import type { Context } from "../../call/context.ts";
-import type { Result } from "../../chain/messages.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import type { Queue } from "../../chain/snapshot.ts";
-import { submitFlags } from "../../outbox/request.ts";
-import { plainRequest, withFlags } from "../../tasks/inherit.ts";
-import type { OwnFacts } from "../../tasks/refusal/facts.ts";
-import { isOpen, lastTicket, type Task } from "../../tasks/task.ts";
+import type { Result } from "../../../queue/chain/messages.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
+import { submitFlags } from "../../../clone/outbox/request.ts";
+import { plainRequest, withFlags } from "../../../clone/tasks/inherit.ts";
+import type { OwnFacts } from "../../../clone/tasks/refusal/facts.ts";
+import { isOpen, lastTicket, type Task } from "../../../clone/tasks/task.ts";
 
 /** The shell's exit code for a program that is missing. */
 const NOT_FOUND = 127;

@@ -1,16 +1,16 @@
 /** Explains the failure of a set-up, which is a ticket that gives the branch its first checks, as `init --try` would. */
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 import type { Context } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { branchConfigAt, CONFIG_FILE } from "../../checks/branch-config.ts";
-import { checkoutsPlace, realPath } from "../../checks/checkouts.ts";
-import { ignoredPaths } from "../../checks/ignored-paths.ts";
-import type { StepResult } from "../../runs/step-schema.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { explainFailure } from "../../setup/explain-failure.ts";
-import { instructionFiles } from "../../setup/instruction-files.ts";
-import { projectIn } from "../../setup/work-tree-project.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { branchConfigAt, CONFIG_FILE } from "../../../settings/branch-config.ts";
+import { checkoutsPlace, realPath } from "../../../checks/checkouts/checkouts.ts";
+import { ignoredPaths } from "../../../checks/checkouts/ignored-paths.ts";
+import type { StepResult } from "../../../checks/runs/step-schema.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { explainFailure } from "../../../setup/init/explain-failure.ts";
+import { instructionFiles } from "../../../setup/init/instruction-files.ts";
+import { projectIn } from "../../../setup/init/work-tree-project.ts";
 
 /**
  * The likely causes, and last the next step. Empty for any other ticket.

@@ -1,22 +1,22 @@
 /** Repairs a refused merge without the agent: with the `regenerate` commands, or with the clone's own merge drivers. */
-import { isAgentqError } from "../../../errors.ts";
-import { isAncestor } from "../../../git/history/history.ts";
-import { operationInProgress } from "../../../git/merge-state/operation.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { uncommittedChanges } from "../../../git/worktree/status.ts";
-import { landingsOf } from "../../chain/early.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { recordedIn } from "../../integrate/provenance/headers.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { charge, type WaitBudget } from "../../outbox/wait-for-holder.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { isManagedByJj } from "../../working-copy/state.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { isAncestor } from "../../../../git/history/history.ts";
+import { operationInProgress } from "../../../../git/merge-state/operation.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { uncommittedChanges } from "../../../../git/worktree/status.ts";
+import { landingsOf } from "../../../queue/chain/early.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { recordedIn } from "../../../lander/integrate/provenance/headers.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { charge, type WaitBudget } from "../../../clone/outbox/wait-for-holder.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { isManagedByJj } from "../../../clone/working-copy/state.ts";
 import { offerResolution } from "./conflicts.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { repositoryMergeOptions } from "../../../merge/repository-options.ts";
+import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
 
 /** Each round lands somebody's ticket, so this many agents can change one lock file at the same time. */
 const MAX_REPAIRS = 10;
@@ -98,11 +98,11 @@ async function concludeMerge(
     return null;
   }
   if (isResolved) {
-    const { commit } = await import("../../working-copy/commit.ts");
+    const { commit } = await import("../../../clone/working-copy/commit.ts");
     progress.line("this clone's merge driver resolved the conflicts");
     return (await commit(repository, { resolved: () => false, noVerify: true, signal })).commit;
   }
-  const { regenerate } = await import("../../working-copy/regenerate.ts");
+  const { regenerate } = await import("../../../clone/working-copy/regenerate.ts");
   const options = { signal, onNote: progress.line, timeoutMs: budget.left, drops: request.drops };
   const { commit, warnings } = await charge(
     budget,
@@ -133,7 +133,7 @@ async function resolveIfGenerated(
   if (tip === null) return false;
   const merge = { tip, candidate, landings: () => landingsOf(queue.chains, snapshot, signal) };
   try {
-    const { previewConflicts } = await import("../../working-copy/preview.ts");
+    const { previewConflicts } = await import("../../../clone/working-copy/preview.ts");
     const { paths, areGenerated } = await previewConflicts(clone, origin, merge, signal);
     if (!areGenerated) {
       if (!triesDrivers || paths.length === 0) return false;
@@ -145,8 +145,8 @@ async function resolveIfGenerated(
     if (isAsSubmitted(clone, candidate)) {
       return await offerResolution(context, session, document, (...how) => conclude(clone, ...how));
     }
-    const { withScratchWorktree } = await import("../../working-copy/scratch-worktree.ts");
-    const { leaveRefusedMerge } = await import("../../submit/leave-merge.ts");
+    const { withScratchWorktree } = await import("../../../clone/working-copy/scratch-worktree.ts");
+    const { leaveRefusedMerge } = await import("../../../clone/enqueue/leave-merge.ts");
     const label = `origin/${queue.names.branchName}`;
     return await withScratchWorktree(
       clone,

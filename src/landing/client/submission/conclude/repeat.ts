@@ -1,19 +1,19 @@
 /** Answers a repeated `submit` with the commit's earlier result instead of a new ticket. */
-import { taskOrTicketName } from "../../chain/task-names.ts";
-import { withWarnings } from "../../documents.ts";
-import { REASONS, tipOfResult } from "../../lander/result.ts";
-import { isSame } from "../../outbox/matching.ts";
-import type { Outbox } from "../../outbox/submissions.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { ignoredOptions } from "../../submit/resubmit.ts";
-import type { SubmitRequest } from "../../submit/submit-request.ts";
+import { taskOrTicketName } from "../../../queue/chain/task-names.ts";
+import { withWarnings } from "../../../reports/documents/documents.ts";
+import { REASONS, tipOfResult } from "../../../lander/loop/result.ts";
+import { isSame } from "../../../clone/outbox/matching.ts";
+import type { Outbox } from "../../../clone/outbox/submissions.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { ignoredOptions } from "../../../clone/enqueue/resubmit.ts";
+import type { SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
 import { suggestMerge } from "./conflicts.ts";
 import type { Call } from "../../call/options.ts";
 import { earlierResult } from "./results.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
 import { remember, report } from "./finished.ts";
-import { spell } from "../../../advice/spell.ts";
-import { submitFlags } from "../../outbox/request.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { submitFlags } from "../../../clone/outbox/request.ts";
 
 /** Reports the commit's landing or, with `includeRefusal`, its refusal on this tip with these options. Null if there is none. */
 export async function reportEarlier(

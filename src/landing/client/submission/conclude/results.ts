@@ -1,21 +1,21 @@
 /** What `submit` and `wait` do on this machine once a ticket has its result, and how `submit` finds an earlier result. */
 import { existsSync } from "node:fs";
 import { join } from "node:path";
-import { isAgentqError } from "../../../errors.ts";
-import { commitInfo, commitsBetween, isAncestor } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import type { ResultEntry } from "../../chain/chain.ts";
-import { documentOfResult, withWarnings } from "../../documents.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import type { RunSubject } from "../../runs/types.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { updateTrackingRef } from "../../working-copy/tracking.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { commitInfo, commitsBetween, isAncestor } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { ResultEntry } from "../../../queue/chain/chain.ts";
+import { documentOfResult, withWarnings } from "../../../reports/documents/documents.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import type { RunSubject } from "../../../checks/runs/types.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { updateTrackingRef } from "../../../clone/working-copy/tracking.ts";
 import { type Context, toAgentqError } from "../../call/context.ts";
-import { isMergeRefusal } from "../../chain/reasons.ts";
+import { isMergeRefusal } from "../../../queue/chain/reasons.ts";
 import { type LandingSession, reaches, stateOrNull } from "../../call/session.ts";
-import { spell } from "../../../advice/spell.ts";
-import { resultsSince } from "../../chain/early.ts";
-import { commandForReason } from "../../tasks/refusal/table.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { resultsSince } from "../../../queue/chain/early.ts";
+import { commandForReason } from "../../../clone/tasks/refusal/table.ts";
 import type { Queued } from "../types.ts";
 
 export const hasOvertaken = ({ message }: ResultEntry): boolean =>
@@ -95,7 +95,7 @@ export async function stopRuns(
 ): Promise<void> {
   const state = stateOrNull(context);
   if (state === null || !existsSync(join(state, "runs"))) return;
-  const { openRunStore, queueKey } = await import("../../runs/run-store.ts");
+  const { openRunStore, queueKey } = await import("../../../checks/runs/run-store.ts");
   const store = openRunStore(state, queueKey(origin.url, queue.names.lock));
   for (const { id, subject, outcome } of store?.list() ?? []) {
     if (outcome === null && isObsolete(subject)) store!.remove(id);

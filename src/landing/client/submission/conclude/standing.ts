@@ -1,25 +1,25 @@
 /** A result says what happened at the time. This finds out whether a landing still stands. */
 import process from "node:process";
-import { isAgentqError } from "../../../errors.ts";
-import { parseIdentity } from "../../../git/objects/identity.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { parseIdentity } from "../../../../git/objects/identity.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { hasResult, landingsOf } from "../../chain/early.ts";
-import { readRemoved } from "../../chain/removed.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { requirementAt } from "../../checks/read-requirement.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
-import { revertOf, survivorOf, undoesOnly } from "../../integrate/provenance/reverts.ts";
-import type { Undone } from "../../result-schema.ts";
-import { createWorkingObjects } from "../../storage/working-objects.ts";
-import { taskQueueOf } from "../../tasks/events.ts";
-import { revertInEffect } from "../../tasks/ledger/document.ts";
-import { titleOfShared } from "../../tasks/ledger/open.ts";
-import { findTasks, isInQueue } from "../../tasks/task.ts";
-import { userEmail } from "../../working-copy/rebuild/choice.ts";
-import { readingTip } from "../../workspace/read-tip.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { hasResult, landingsOf } from "../../../queue/chain/early.ts";
+import { readRemoved } from "../../../queue/chain/removed.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { requirementAt } from "../../../settings/read-requirement.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { emailOf, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { revertOf, survivorOf, undoesOnly } from "../../../lander/integrate/provenance/reverts.ts";
+import type { Undone } from "../../../reports/documents/result-schema.ts";
+import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
+import { taskQueueOf } from "../../../clone/tasks/events.ts";
+import { revertInEffect } from "../../../clone/tasks/ledger/document.ts";
+import { titleOfShared } from "../../../clone/tasks/ledger/open.ts";
+import { findTasks, isInQueue } from "../../../clone/tasks/task.ts";
+import { userEmail } from "../../../clone/working-copy/rebuild/choice.ts";
+import { readingTip } from "../../../lander/workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
 import {
   type LandingSession,
@@ -28,8 +28,8 @@ import {
   remoteForHints,
   worktreeOf,
 } from "../../call/session.ts";
-import { shellWord } from "../../../advice/shell-word.ts";
-import { spell } from "../../../advice/spell.ts";
+import { shellWord } from "../../../../advice/shell-word.ts";
+import { spell } from "../../../../advice/spell.ts";
 import { ledgerSince } from "../sharing/lookup.ts";
 import { type Landed, presenceOnBranch } from "../sharing/on-branch.ts";
 import type { Queued } from "../types.ts";

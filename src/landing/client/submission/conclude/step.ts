@@ -1,26 +1,30 @@
 /** Gathers the facts of a refusal for the table of next steps, and puts its answer into the refusal's document. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import type { Result } from "../../chain/messages.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { suggestsCommand } from "../../chain/report-commands.ts";
-import { splitReport, withoutLocalSteps, withoutWaysOut } from "../../chain/report-parser.ts";
-import type { Queue } from "../../chain/snapshot.ts";
-import { isRevertCommit } from "../../integrate/revert-merge.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { isBlockedBy } from "../../tasks/alternatives.ts";
-import { taskQueueOf } from "../../tasks/events.ts";
-import { holds, orElse } from "../../tasks/holdings.ts";
-import { type Ledger, needByReason } from "../../tasks/ledger/derive.ts";
-import { sharedFactsOf } from "../../tasks/ledger/document.ts";
-import type { QueueView } from "../../tasks/ledger/read.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
-import type { NextStep, OwnFacts, RefusalFacts } from "../../tasks/refusal/facts.ts";
-import { stepAfterRefusal } from "../../tasks/refusal/table.ts";
-import { isInQueue, type Task, tasksBelow } from "../../tasks/task.ts";
-import { ELSEWHERE } from "../../tasks/worktree-id.ts";
-import { isManagedByJj } from "../../working-copy/state.ts";
+import type { Result } from "../../../queue/chain/messages.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { suggestsCommand } from "../../../queue/chain/report-commands.ts";
+import {
+  splitReport,
+  withoutLocalSteps,
+  withoutWaysOut,
+} from "../../../queue/chain/report-parser.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
+import { isRevertCommit } from "../../../lander/integrate/revert-merge.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { isBlockedBy } from "../../../clone/tasks/alternatives.ts";
+import { taskQueueOf } from "../../../clone/tasks/events.ts";
+import { holds, orElse } from "../../../clone/tasks/holdings.ts";
+import { type Ledger, needByReason } from "../../../clone/tasks/ledger/derive.ts";
+import { sharedFactsOf } from "../../../clone/tasks/ledger/document.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
+import type { NextStep, OwnFacts, RefusalFacts } from "../../../clone/tasks/refusal/facts.ts";
+import { stepAfterRefusal } from "../../../clone/tasks/refusal/table.ts";
+import { isInQueue, type Task, tasksBelow } from "../../../clone/tasks/task.ts";
+import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
+import { isManagedByJj } from "../../../clone/working-copy/state.ts";
 import { flagsForNumbers, ledgerFrom, readerOf } from "../sharing/lookup.ts";
 import { installFactsOf } from "./own-check.ts";
 

@@ -1,28 +1,34 @@
 /** Notes a result in the record of its task, and tells the agent what to do with that task. */
 import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
-import { spell } from "../../../advice/spell.ts";
-import { isAgentqError } from "../../../errors.ts";
-import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { readMergeHeads } from "../../../../git/merge-state/merge-state.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, placeOfQueue, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import type { ResultEntry } from "../../chain/chain.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { isOwn } from "../../outbox/matching.ts";
-import type { SubmissionRecord } from "../../outbox/record.ts";
-import { adopt } from "../../tasks/adopt.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { markSeen, noteOutcome, outcomeOf, taskQueueOf, updateTicket } from "../../tasks/events.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { fieldsFor, wordsFor } from "../../tasks/naming.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
-import { lastTicket, type Task, tasksBelow, taskState } from "../../tasks/task.ts";
-import { ELSEWHERE } from "../../tasks/worktree-id.ts";
+import type { ResultEntry } from "../../../queue/chain/chain.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { isOwn } from "../../../clone/outbox/matching.ts";
+import type { SubmissionRecord } from "../../../clone/outbox/record.ts";
+import { adopt } from "../../../clone/tasks/adopt.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import {
+  markSeen,
+  noteOutcome,
+  outcomeOf,
+  taskQueueOf,
+  updateTicket,
+} from "../../../clone/tasks/events.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { fieldsFor, wordsFor } from "../../../clone/tasks/naming.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
+import { lastTicket, type Task, tasksBelow, taskState } from "../../../clone/tasks/task.ts";
+import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
 import { policyOf } from "../admit/clone-view.ts";
-import { isBlockedBy } from "../../tasks/alternatives.ts";
-import { stepAfterRefusal } from "../../tasks/refusal/table.ts";
+import { isBlockedBy } from "../../../clone/tasks/alternatives.ts";
+import { stepAfterRefusal } from "../../../clone/tasks/refusal/table.ts";
 import { requirementOf } from "../admit/requirement.ts";
 import { withNewSnapshot } from "../sharing/lookup.ts";
 import { offerToCombine } from "./combine.ts";
@@ -161,7 +167,7 @@ async function holdsOnlyRefused(
   if (workTree === null || clone.head().oid !== refusal.candidate) return false;
   let { hadEdits } = lastTicket(task);
   if (hadEdits !== undefined) return !hadEdits;
-  const { diff } = await import("../../working-copy/diff.ts");
+  const { diff } = await import("../../../clone/working-copy/diff.ts");
   const changes = await diff(clone, { signal: context.signal, cautious: true }).catch(
     ignoreFailure,
   );

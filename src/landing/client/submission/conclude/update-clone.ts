@@ -1,24 +1,24 @@
 /** The setting `updateClone`. After a squash or a rebase, git sees the clone as diverged and suggests a harmful pull. */
-import { isAgentqError } from "../../../errors.ts";
-import { recoverMerge } from "../../../git/merge-state/in-progress-journal.ts";
-import { operationInProgress } from "../../../git/merge-state/operation.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid, Origin } from "../../../git/types.ts";
-import { uncommittedChanges } from "../../../git/worktree/status.ts";
-import { isReadOnly } from "../../../platform/fs/read-only.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { isManagedByJj } from "../../working-copy/state.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { recoverMerge } from "../../../../git/merge-state/in-progress-journal.ts";
+import { operationInProgress } from "../../../../git/merge-state/operation.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../../git/types.ts";
+import { uncommittedChanges } from "../../../../git/worktree/status.ts";
+import { isReadOnly } from "../../../../platform/fs/read-only.ts";
+import { branchConfigAt } from "../../../settings/branch-config.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { isManagedByJj } from "../../../clone/working-copy/state.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { spell } from "../../../advice/spell.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { holds } from "../../tasks/holdings.ts";
-import type { Task } from "../../tasks/task.ts";
-import { lastSeenTip, trackedBy } from "../../working-copy/switch/lines.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
+import { lastSeenTip, trackedBy } from "../../../clone/working-copy/switch/lines.ts";
 
 /**
  * Moves a clean clone from the candidate to the commit that it became. Call it after the result was reported: until
@@ -74,11 +74,11 @@ async function move(
     if (!objects.has(landed)) await fetch([landed]);
     const config = await withLazyFetch(() => branchConfigAt(objects, landed), fetch);
     if (!config.updateClone || uncommittedChanges(repository, { limit: 1 }).length > 0) return;
-    const { moveHead } = await import("../../working-copy/rebuild/rebuild.ts");
+    const { moveHead } = await import("../../../clone/working-copy/rebuild/rebuild.ts");
     const warnings = await withLazyFetch(() => moveHead(repository, candidate, landed), fetch);
     for (const warning of warnings) progress.warn(warning);
     const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
-    const { treePaths } = await import("../../../merge/tree-paths.ts");
+    const { treePaths } = await import("../../../../merge/tree-paths.ts");
     // An agent that saves its older copy of such a file would delete a colleague's lines.
     const paths = treePaths(objects).differences(treeOf(candidate), treeOf(landed))
       .map(({ path }) => path).sort();

@@ -1,30 +1,30 @@
 /** Cancels a ticket, for `cancel` and for a submission that replaces it. */
-import { AgentqError } from "../../../errors.ts";
-import { systemClock } from "../../../platform/clock.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue, worktreeOf } from "../../call/session.ts";
-import { numberOf, type ResultEntry } from "../../chain/chain.ts";
-import { describeClosing } from "../../chain/decision-text.ts";
+import { numberOf, type ResultEntry } from "../../../queue/chain/chain.ts";
+import { describeClosing } from "../../../queue/chain/decision-text.ts";
 import {
   closeTicket,
   type Closing,
   type Decision,
   decisionOn,
   isClosing,
-} from "../../chain/decisions.ts";
-import type { Follows } from "../../chain/message-schemas.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { taskNumberOf } from "../../chain/task-names.ts";
-import type { RunSubject } from "../../runs/types.ts";
-import { isOnBranch, requestCancel } from "../../lease/operator.ts";
-import { isSame } from "../../outbox/matching.ts";
-import { closingOf } from "../../submit/fence.ts";
-import { participantId } from "../../submit/participant.ts";
-import { nameOfUser } from "../../working-copy/identity.ts";
+} from "../../../queue/chain/decisions.ts";
+import type { Follows } from "../../../queue/chain/message-schemas.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { taskNumberOf } from "../../../queue/chain/task-names.ts";
+import type { RunSubject } from "../../../checks/runs/types.ts";
+import { isOnBranch, requestCancel } from "../../../queue/lease/operator.ts";
+import { isSame } from "../../../clone/outbox/matching.ts";
+import { closingOf } from "../../../clone/enqueue/fence.ts";
+import { participantId } from "../../../clone/enqueue/participant.ts";
+import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 import { stopRuns } from "../conclude/results.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { taskQueueOf, updateTicket } from "../../tasks/events.ts";
-import { findTasks, isInQueue } from "../../tasks/task.ts";
+import { taskQueueOf, updateTicket } from "../../../clone/tasks/events.ts";
+import { findTasks, isInQueue } from "../../../clone/tasks/task.ts";
 
 /**
  * Cancels a ticket and stops its checks on this machine.

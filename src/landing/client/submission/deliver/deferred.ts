@@ -1,13 +1,13 @@
 /** Lets a saved submission be admitted later as if its submitter were there, even if its worktree is gone by then. */
 import { basename, join } from "node:path";
-import { readReflog } from "../../../git/refs/reflog.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
+import { readReflog } from "../../../../git/refs/reflog.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
 import { type Context, inClone } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { MAX_SAVED_REFLOG, type SubmitRequest } from "../../outbox/request.ts";
-import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
-import { leadsTo } from "../../storage/same-origin.ts";
-import { orElse } from "../../tasks/holdings.ts";
+import { MAX_SAVED_REFLOG, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import type { Outbox, SubmissionRecord } from "../../../clone/outbox/submissions.ts";
+import { leadsTo } from "../../../queue/objects/same-origin.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 import type { Admission } from "../admit/types.ts";
 
 export function withDeferredFacts(

@@ -2,16 +2,16 @@
  * Finds submissions that contain a cancelled or dropped commit and would still land it. Nothing is fetched,
  * and a failure to read is ignored.
  */
-import type { Flags } from "../../../advice/command.ts";
-import { spell } from "../../../advice/spell.ts";
-import { isAncestor } from "../../../git/history/history.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
-import { hasResult } from "../../chain/early.ts";
-import { nameOfTicket } from "../../chain/task-names.ts";
-import { readControl } from "../../lease/control.ts";
-import { isForQueue, mayBeSame } from "../../outbox/matching.ts";
-import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
-import { oldestTickets } from "../../status.ts";
+import type { Flags } from "../../../../advice/command.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { isAncestor } from "../../../../git/history/history.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import { nameOfTicket } from "../../../queue/chain/task-names.ts";
+import { readControl } from "../../../queue/lease/control.ts";
+import { isForQueue, mayBeSame } from "../../../clone/outbox/matching.ts";
+import type { Outbox, SubmissionRecord } from "../../../clone/outbox/submissions.ts";
+import { oldestTickets } from "../../../reports/documents/status.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue } from "../../call/session.ts";
 import { policyOf } from "../admit/clone-view.ts";

@@ -1,17 +1,17 @@
 /** Gives an admitted request its ticket, or saves it for later. submit/ makes sure that it gets exactly one. */
-import { type PushOptions, pushTicket } from "../../submit/push.ts";
-import { spell } from "../../../advice/spell.ts";
-import { type AgentqError, isAgentqError } from "../../../errors.ts";
-import { systemClock } from "../../../platform/clock.ts";
-import { numberOf, type TicketEntry } from "../../chain/chain.ts";
-import { hasResult } from "../../chain/early.ts";
-import type { LockReservation } from "../../lease/reservation.ts";
-import type { Draft } from "../../outbox/request.ts";
+import { type PushOptions, pushTicket } from "../../../clone/enqueue/push.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { type AgentqError, isAgentqError } from "../../../../errors.ts";
+import { systemClock } from "../../../../platform/clock.ts";
+import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import type { LockReservation } from "../../../queue/lease/reservation.ts";
+import type { Draft } from "../../../clone/outbox/request.ts";
 import { deliverAsTask } from "./task.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { beforePush } from "../../submit/before-push.ts";
-import { ignoredOptions } from "../../submit/resubmit.ts";
-import { submit, type Submitted } from "../../submit/submit.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { beforePush } from "../../../clone/enqueue/before-push.ts";
+import { ignoredOptions } from "../../../clone/enqueue/resubmit.ts";
+import { submit, type Submitted } from "../../../clone/enqueue/submit.ts";
 import type { Admitted } from "../admit/types.ts";
 import { namingTicket } from "../await.ts";
 import { pruneOutbox } from "../conclude/cleanup.ts";
@@ -21,7 +21,7 @@ import { withDeferredFacts } from "./deferred.ts";
 import { isConnectionLost, saveOffline } from "./offline.ts";
 import { deliverOutbox, type Delivery } from "./saved.ts";
 import { withOutboxHint } from "./warnings.ts";
-import { nameOfTicket, taskNumberOf } from "../../chain/task-names.ts";
+import { nameOfTicket, taskNumberOf } from "../../../queue/chain/task-names.ts";
 import { carriesOtherWork, hintAtOldestRules } from "../feedback/oldest-rules.ts";
 
 /** Queues the request behind this clone's saved submissions. With `--offline`, a temporary failure is returned. */

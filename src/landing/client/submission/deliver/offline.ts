@@ -1,22 +1,22 @@
 /** Saves a submission in the outbox while its origin is unreachable. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { systemClock } from "../../../platform/clock.ts";
-import { queueNames } from "../../chain/names.ts";
-import { documentOfQueued, withWarnings } from "../../documents.ts";
-import { isOfConnection } from "../../lander/polling.ts";
-import { isForQueue, type SubmitPlace } from "../../outbox/matching.ts";
-import { save } from "../../submit/save.ts";
-import { createOutbox } from "../../outbox/submissions.ts";
-import type { WaitBudget } from "../../outbox/wait-for-holder.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { ignoredOptionsOf } from "../../submit/resubmit.ts";
-import type { SubmitRequest } from "../../submit/submit-request.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { systemClock } from "../../../../platform/clock.ts";
+import { queueNames } from "../../../queue/chain/names.ts";
+import { documentOfQueued, withWarnings } from "../../../reports/documents/documents.ts";
+import { isOfConnection } from "../../../lander/loop/polling.ts";
+import { isForQueue, type SubmitPlace } from "../../../clone/outbox/matching.ts";
+import { save } from "../../../clone/enqueue/save.ts";
+import { createOutbox } from "../../../clone/outbox/submissions.ts";
+import type { WaitBudget } from "../../../clone/outbox/wait-for-holder.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { ignoredOptionsOf } from "../../../clone/enqueue/resubmit.ts";
+import type { SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
 import { type Context, stateFlags } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
 import { callerOf, outboxOrNull, placeOf, warnInto, warnOfDamaged } from "../../call/session.ts";
 import { dropCommand } from "./record-clone.ts";
-import { unknownBranch } from "../../submit/new-branch.ts";
+import { unknownBranch } from "../../../clone/enqueue/new-branch.ts";
 
 /** True if the origin did not respond. */
 export function isUnreachable(error: unknown): boolean {
@@ -140,7 +140,7 @@ export async function saveOffline(
 
 /** The queue as the settings name it. The branch may stay null, because the clone's `origin/HEAD` can be stale. */
 export async function placeAsSet(context: Context): Promise<SubmitPlace> {
-  const { originUrl } = await import("../../../git/transport/origin.ts");
+  const { originUrl } = await import("../../../../git/transport/origin.ts");
   const url = originUrl(context.repository(), context.remote);
   return placeOf(context, url, context.branch);
 }

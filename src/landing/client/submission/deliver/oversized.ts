@@ -1,16 +1,16 @@
 /** Offers `scrub` when the origin rejects a ticket for its size. The origin's limit may be lower than the guard's. */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { pathText } from "../../../merge/state.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { pathText } from "../../../../merge/state.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { documentOfFinding, type Finding } from "../../secrets/findings.ts";
-import { scrubCommand } from "../../submit/guard.ts";
-import { examineUnlanded } from "../../submit/unlanded-secrets.ts";
-import { noteLeftOut } from "../../working-copy/left-out.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { documentOfFinding, type Finding } from "../../../clone/guard/findings.ts";
+import { scrubCommand } from "../../../clone/enqueue/guard.ts";
+import { examineUnlanded } from "../../../clone/enqueue/unlanded-secrets.ts";
+import { noteLeftOut } from "../../../clone/working-copy/left-out.ts";
 import { destinationOf } from "../admit/guard.ts";
-import { ABOUT_SIZE } from "../../chain/content-refusal.ts";
+import { ABOUT_SIZE } from "../../../queue/chain/content-refusal.ts";
 
 /** Records the files that the origin has probably rejected, and returns the error with a hint that names them. */
 export async function withScrubHint(

@@ -1,15 +1,15 @@
 /** Finds the clone that holds a submission's commit. */
 import { existsSync } from "node:fs";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
 import {
   holdsCommit,
   openRepository,
   type Repository,
-} from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { isInView, isUrlKnown } from "../../outbox/matching.ts";
-import type { SubmissionRecord } from "../../outbox/submissions.ts";
+} from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { isInView, isUrlKnown } from "../../../clone/outbox/matching.ts";
+import type { SubmissionRecord } from "../../../clone/outbox/submissions.ts";
 import { type Context, stateFlags } from "../../call/context.ts";
 import { cloneHere } from "../../call/session.ts";
 

@@ -2,14 +2,14 @@
  * Opens the origin and the queue that an outbox record is for. Clones of different servers can share a
  * state directory, so `AGENTQ_TOKEN` is sent only to the server that this call names.
  */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { type OriginOptions, serverOf } from "../../../git/transport/origin.ts";
-import type { Origin } from "../../../git/types.ts";
-import { openQueue } from "../../chain/snapshot.ts";
-import { isOwn, isSameOrigin } from "../../outbox/matching.ts";
-import type { SubmissionRecord } from "../../outbox/submissions.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { type OriginOptions, serverOf } from "../../../../git/transport/origin.ts";
+import type { Origin } from "../../../../git/types.ts";
+import { openQueue } from "../../../queue/chain/snapshot.ts";
+import { isOwn, isSameOrigin } from "../../../clone/outbox/matching.ts";
+import type { SubmissionRecord } from "../../../clone/outbox/submissions.ts";
 import {
   type Context,
   openReportingOrigin,

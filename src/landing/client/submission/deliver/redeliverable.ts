@@ -1,11 +1,11 @@
 /** Decides whether a task whose submit has failed is still what its agent wants to land. */
-import type { Repository } from "../../../git/repository/repository.ts";
-import { changedPaths } from "../../integrate/provenance/commits.ts";
-import { isDelayed } from "../../tasks/faults.ts";
-import { holds, isMerge, orElse } from "../../tasks/holdings.ts";
-import type { TaskStore } from "../../tasks/store.ts";
-import type { Task } from "../../tasks/task.ts";
-import { workAmong } from "../../working-copy/uncommitted.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { changedPaths } from "../../../lander/integrate/provenance/commits.ts";
+import { isDelayed } from "../../../clone/tasks/faults.ts";
+import { holds, isMerge, orElse } from "../../../clone/tasks/holdings.ts";
+import type { TaskStore } from "../../../clone/tasks/store.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
+import { workAmong } from "../../../clone/working-copy/uncommitted.ts";
 
 const WHOLE_TREE = "";
 

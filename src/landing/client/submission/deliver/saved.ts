@@ -1,21 +1,21 @@
 /** Delivers the submissions that wait in the outbox. */
 import { ownTicketName } from "../../call/ticket-name.ts";
-import { stateOf } from "../../outbox/state.ts";
-import type { AgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
-import { systemClock } from "../../../platform/clock.ts";
-import { readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
-import type { Order } from "../../outbox/in-order.ts";
-import { isForQueue, isFromHere } from "../../outbox/matching.ts";
-import type { Outbox, SubmissionRecord } from "../../outbox/submissions.ts";
-import type { WaitBudget } from "../../outbox/wait-for-holder.ts";
-import type { FlushDocument } from "../../schemas.ts";
+import { stateOf } from "../../../clone/outbox/state.ts";
+import type { AgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { systemClock } from "../../../../platform/clock.ts";
+import { readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import type { Order } from "../../../clone/outbox/in-order.ts";
+import { isForQueue, isFromHere } from "../../../clone/outbox/matching.ts";
+import type { Outbox, SubmissionRecord } from "../../../clone/outbox/submissions.ts";
+import type { WaitBudget } from "../../../clone/outbox/wait-for-holder.ts";
+import type { FlushDocument } from "../../../reports/documents/schemas.ts";
 import { type Context, toAgentqError } from "../../call/context.ts";
 import type { DeliveryLimit } from "../../call/delivery-limit.ts";
 import { cloneHere, type LandingSession, placeOfQueue, warnOfDamaged } from "../../call/session.ts";
 import { warnOfElsewhere, warnOfUnfinished } from "./warnings.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { isHeldBack } from "../../tasks/faults.ts";
+import { isHeldBack } from "../../../clone/tasks/faults.ts";
 
 export interface Delivery {
   /** The queue after the deliveries. */
@@ -79,7 +79,7 @@ export async function orderOf(
   submissions: Outbox,
   budget?: WaitBudget,
 ): Promise<Order> {
-  const { inOrder } = await import("../../outbox/in-order.ts");
+  const { inOrder } = await import("../../../clone/outbox/in-order.ts");
   return inOrder({
     clock: systemClock,
     submissions,

@@ -6,25 +6,25 @@
  *
  * After a kill, any later command delivers the saved ones, or finds their tickets by their submission ids.
  */
-import { isAgentqError } from "../../../errors.ts";
-import { systemClock } from "../../../platform/clock.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import type { TicketEntry } from "../../chain/chain-entry.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { pushOnce } from "../../chain/push.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import type { Draft } from "../../outbox/request.ts";
-import { draftOf, type SubmissionRecord } from "../../outbox/record.ts";
-import { beforePush } from "../../submit/before-push.ts";
-import { isFenced, objectionOfFence } from "../../submit/fence.ts";
-import { withdraw } from "../../submit/resume.ts";
-import { ticketCommits } from "../../submit/ticket-commits.ts";
-import { noteTicket } from "../../tasks/claim.ts";
-import { updateTicket } from "../../tasks/events.ts";
-import { inMemory } from "../../tasks/store.ts";
-import { type Task, taskState } from "../../tasks/task.ts";
+import type { TicketEntry } from "../../../queue/chain/chain-entry.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { pushOnce } from "../../../queue/chain/push.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import type { Draft } from "../../../clone/outbox/request.ts";
+import { draftOf, type SubmissionRecord } from "../../../clone/outbox/record.ts";
+import { beforePush } from "../../../clone/enqueue/before-push.ts";
+import { isFenced, objectionOfFence } from "../../../clone/enqueue/fence.ts";
+import { withdraw } from "../../../clone/enqueue/resume.ts";
+import { ticketCommits } from "../../../clone/enqueue/ticket-commits.ts";
+import { noteTicket } from "../../../clone/tasks/claim.ts";
+import { updateTicket } from "../../../clone/tasks/events.ts";
+import { inMemory } from "../../../clone/tasks/store.ts";
+import { type Task, taskState } from "../../../clone/tasks/task.ts";
 import { admit } from "../admit/mod.ts";
 import type { Admitted, Replacing } from "../admit/types.ts";
 import type { Queued } from "../types.ts";

@@ -1,35 +1,35 @@
 /** Keeps the record of a task in step with the delivery of its request. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { numberOf } from "../../chain/chain.ts";
-import type { After, Follows } from "../../chain/message-schemas.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { isPlaceholder } from "../../integrate/title.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import type { After, Follows } from "../../../queue/chain/message-schemas.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { isPlaceholder } from "../../../lander/integrate/title.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import {
   absorb,
   dropDeliveredClaim,
   noteTicket,
   recordClaim,
   type TaskClaim,
-} from "../../tasks/claim.ts";
-import { holds, orElse } from "../../tasks/holdings.ts";
-import { describeTask, firstTicket, ticketNumbers } from "../../tasks/naming.ts";
-import { subjectsOf } from "../../tasks/new-work.ts";
-import { openTasks, type TaskStore } from "../../tasks/store.ts";
-import { isOnBranch, lastTicket, type Task, taskState } from "../../tasks/task.ts";
-import { nameOfUser } from "../../working-copy/identity.ts";
+} from "../../../clone/tasks/claim.ts";
+import { holds, orElse } from "../../../clone/tasks/holdings.ts";
+import { describeTask, firstTicket, ticketNumbers } from "../../../clone/tasks/naming.ts";
+import { subjectsOf } from "../../../clone/tasks/new-work.ts";
+import { openTasks, type TaskStore } from "../../../clone/tasks/store.ts";
+import { isOnBranch, lastTicket, type Task, taskState } from "../../../clone/tasks/task.ts";
+import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 import { ownRecords, policyOf } from "../admit/clone-view.ts";
 import type { Admission, Admitted } from "../admit/types.ts";
 import type { Context } from "../../call/context.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import type { SubmissionRecord } from "../../outbox/record.ts";
-import { noteOutcome } from "../../tasks/events.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import type { SubmissionRecord } from "../../../clone/outbox/record.ts";
+import { noteOutcome } from "../../../clone/tasks/events.ts";
 import { cloneOf } from "./record-clone.ts";
-import { noteFault } from "../../tasks/faults.ts";
+import { noteFault } from "../../../clone/tasks/faults.ts";
 
 /** A ticket names at most this many of the nearest tickets below it. */
 const MAX_AFTER = 256;

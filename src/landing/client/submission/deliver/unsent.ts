@@ -1,27 +1,33 @@
 /** Keeps a task open whose submit has failed at the origin, so that neither `wait` nor the next task passes over it. */
 import { isDeepStrictEqual } from "node:util";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { outboxOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import type { SubmitPlace } from "../../outbox/matching.ts";
-import { recordClaim } from "../../tasks/claim.ts";
-import { updateTicket } from "../../tasks/events.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { taskFlagsOf, withFlags } from "../../tasks/inherit.ts";
-import type { TaskStore } from "../../tasks/store.ts";
-import { isInQueue, lastTicket, type Task } from "../../tasks/task.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import type { SubmitPlace } from "../../../clone/outbox/matching.ts";
+import { recordClaim } from "../../../clone/tasks/claim.ts";
+import { updateTicket } from "../../../clone/tasks/events.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { taskFlagsOf, withFlags } from "../../../clone/tasks/inherit.ts";
+import type { TaskStore } from "../../../clone/tasks/store.ts";
+import { isInQueue, lastTicket, type Task } from "../../../clone/tasks/task.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import { admit } from "../admit/mod.ts";
 import { resolveRequirement } from "../admit/requirement.ts";
 import type { Admission } from "../admit/types.ts";
 import type { Pipeline, Prepared } from "../types.ts";
-import { ORIGIN_ERRORS } from "../../../errors/origin.ts";
+import { ORIGIN_ERRORS } from "../../../../errors/origin.ts";
 import { placeAsSet } from "./offline.ts";
 import { isRedeliverable } from "./redeliverable.ts";
-import { spell } from "../../../advice/spell.ts";
-import { faultFrom, faultOf, isTransient, noteFault, stopRedelivery } from "../../tasks/faults.ts";
-import { describeTask, wordsFor } from "../../tasks/naming.ts";
+import { spell } from "../../../../advice/spell.ts";
+import {
+  faultFrom,
+  faultOf,
+  isTransient,
+  noteFault,
+  stopRedelivery,
+} from "../../../clone/tasks/faults.ts";
+import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
 
 /** A submit starts again after it has moved its commit. Only the last attempt is the task. */
 const handled = new WeakSet<AgentqError>();

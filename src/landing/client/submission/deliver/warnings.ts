@@ -1,12 +1,21 @@
 /** Warnings and hints about outbox records that a call leaves undelivered. */
-import { stateOf } from "../../outbox/state.ts";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { isForQueue, isOwn, mayShareOrder, type SubmitPlace } from "../../outbox/matching.ts";
-import { isFree, isOurs } from "../../outbox/record.ts";
-import { isBeingSent, type Outbox, type SubmissionRecord } from "../../outbox/submissions.ts";
-import { differsFromRequest } from "../../submit/resubmit.ts";
-import type { SubmitRequest } from "../../submit/submit-request.ts";
+import { stateOf } from "../../../clone/outbox/state.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import {
+  isForQueue,
+  isOwn,
+  mayShareOrder,
+  type SubmitPlace,
+} from "../../../clone/outbox/matching.ts";
+import { isFree, isOurs } from "../../../clone/outbox/record.ts";
+import {
+  isBeingSent,
+  type Outbox,
+  type SubmissionRecord,
+} from "../../../clone/outbox/submissions.ts";
+import { differsFromRequest } from "../../../clone/enqueue/resubmit.ts";
+import type { SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
 import { type Context, stateFlags } from "../../call/context.ts";
 import { outboxOrNull } from "../../call/session.ts";
 import { placeAsSet } from "./offline.ts";

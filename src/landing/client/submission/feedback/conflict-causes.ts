@@ -1,32 +1,32 @@
 /** Says whose change each conflict is with. It reads no history below the point where the two sides diverge. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import {
   commitInfo,
   type CommitReader,
   commitsBetween,
   isAncestor,
-} from "../../../git/history/history.ts";
-import { pacer } from "../../../git/repository/pacer.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { blameConflict } from "../../../merge/conflict-blame.ts";
-import { mergeSteps } from "../../../merge/merge-commits.ts";
-import { overlay } from "../../../merge/overlay.ts";
-import { repositoryMergeOptions } from "../../../merge/repository-options.ts";
-import { pathText } from "../../../merge/state.ts";
-import { inTurns } from "../../../merge/steps.ts";
-import type { MergeResult } from "../../../merge/types.ts";
-import type { TicketEntry } from "../../chain/chain.ts";
-import { landingsOf } from "../../chain/early.ts";
-import { resultsInTime } from "../../chain/landings.ts";
-import type { Result } from "../../chain/messages.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
-import { taskNumberOf } from "../../chain/task-names.ts";
-import { mergeOptionsAt, summaryOf } from "../../integrate/provenance/commits.ts";
-import { findRewrites, withRewrites } from "../../integrate/provenance/landed.ts";
-import type { ConflictCause, ExplainedConflict } from "../../result-schema.ts";
-import { createWorkingObjects } from "../../storage/working-objects.ts";
-import type { TicketMerge } from "../../working-copy/ticket-merge.ts";
+} from "../../../../git/history/history.ts";
+import { pacer } from "../../../../git/repository/pacer.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { blameConflict } from "../../../../merge/conflict-blame.ts";
+import { mergeSteps } from "../../../../merge/merge-commits.ts";
+import { overlay } from "../../../../merge/overlay.ts";
+import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
+import { pathText } from "../../../../merge/state.ts";
+import { inTurns } from "../../../../merge/steps.ts";
+import type { MergeResult } from "../../../../merge/types.ts";
+import type { TicketEntry } from "../../../queue/chain/chain.ts";
+import { landingsOf } from "../../../queue/chain/early.ts";
+import { resultsInTime } from "../../../queue/chain/landings.ts";
+import type { Result } from "../../../queue/chain/messages.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import { taskNumberOf } from "../../../queue/chain/task-names.ts";
+import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { findRewrites, withRewrites } from "../../../lander/integrate/provenance/landed.ts";
+import type { ConflictCause, ExplainedConflict } from "../../../reports/documents/result-schema.ts";
+import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
+import type { TicketMerge } from "../../../clone/working-copy/ticket-merge.ts";
 
 const MAX_FILES = 50;
 /** An older landing is named by its commit. */

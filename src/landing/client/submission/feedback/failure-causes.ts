@@ -1,11 +1,11 @@
 /** Says which landed tasks have changed the files that the log of a refusal mentions. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
-import type { ResultEntry } from "../../chain/chain.ts";
-import type { DutyOptions } from "../../lander/lander-options.ts";
-import type { OtherChange } from "../../runs/failure-notice.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { changedMeanwhile } from "../../train/collisions/meanwhile.ts";
+import type { ResultEntry } from "../../../queue/chain/chain.ts";
+import type { DutyOptions } from "../../../lander/loop/lander-options.ts";
+import type { OtherChange } from "../../../checks/runs/failure-notice.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { changedMeanwhile } from "../../../lander/train/collisions/meanwhile.ts";
 import { hasOvertaken } from "../conclude/results.ts";
 import type { Queued } from "../types.ts";
 

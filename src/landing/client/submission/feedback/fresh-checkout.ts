@@ -1,13 +1,13 @@
 /** Explains a `--verify-cmd` that has failed where no `setup` installs the project's dependencies. */
-import { shellWord } from "../../../advice/shell-word.ts";
-import type { Oid } from "../../../git/types.ts";
+import { shellWord } from "../../../../advice/shell-word.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import { ignoredPaths } from "../../checks/ignored-paths.ts";
-import { WHERE_CHECKS_RUN } from "../../checks/rules-advice.ts";
-import { detectSettings } from "../../setup/detect.ts";
-import { type Project, subfolder } from "../../setup/project.ts";
-import { projectIn } from "../../setup/work-tree-project.ts";
-import { orElse } from "../../tasks/holdings.ts";
+import { ignoredPaths } from "../../../checks/checkouts/ignored-paths.ts";
+import { WHERE_CHECKS_RUN } from "../../../settings/rules-advice.ts";
+import { detectSettings } from "../../../setup/init/detect.ts";
+import { type Project, subfolder } from "../../../setup/init/project.ts";
+import { projectIn } from "../../../setup/init/work-tree-project.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 import { configAt } from "../prepare/advice.ts";
 import { unnamedSubfolder } from "../prepare/check-place.ts";
 

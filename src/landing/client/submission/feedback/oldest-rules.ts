@@ -1,14 +1,14 @@
 /** Leads the user of a branch without `requires` to `init`. The hint is no part of any document. */
-import { commitsBetween } from "../../../git/history/history.ts";
-import { readReflog } from "../../../git/refs/reflog.ts";
+import { commitsBetween } from "../../../../git/history/history.ts";
+import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Context } from "../../call/context.ts";
 import { wasCreatedByPush } from "../../call/foreign-branch.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { requirementIn } from "../../checks/read-requirement.ts";
-import { describeOldestRules, howToGetRules } from "../../checks/rules-advice.ts";
-import { orElse } from "../../tasks/holdings.ts";
-import { isOnBranch, lastTicket } from "../../tasks/task.ts";
+import { requirementIn } from "../../../settings/read-requirement.ts";
+import { describeOldestRules, howToGetRules } from "../../../settings/rules-advice.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
+import { isOnBranch, lastTicket } from "../../../clone/tasks/task.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import { branchesWith } from "../admit/other-branch.ts";
 import { requirementOf } from "../admit/requirement.ts";

@@ -1,13 +1,13 @@
 /** Tells a submitter what is known about its ticket without a check. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
-import { numberOf, type ResultEntry, type TicketEntry } from "../../chain/chain.ts";
-import { findResult, hasResult } from "../../chain/early.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import type { DutyOptions } from "../../lander/lander-options.ts";
-import { readControl } from "../../lease/control.ts";
+import { numberOf, type ResultEntry, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { findResult, hasResult } from "../../../queue/chain/early.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import type { DutyOptions } from "../../../lander/loop/lander-options.ts";
+import { readControl } from "../../../queue/lease/control.ts";
 import { requirementOf } from "../admit/requirement.ts";
 import { warnOfCaseClashesWithTip } from "../notices/name-case.ts";
 import type { Pipeline, Queued } from "../types.ts";
@@ -29,8 +29,8 @@ export async function answerPromptly(
     const ticket = await ticketToJudge(context, queued);
     if (ticket === null) return null;
     if (await isRefusedOnTip(context, session, ticket)) {
-      const { createSession } = await import("../../lander/session.ts");
-      const { refuseEarly } = await import("../../lander/early/refuse.ts");
+      const { createSession } = await import("../../../lander/loop/session.ts");
+      const { refuseEarly } = await import("../../../lander/loop/early/refuse.ts");
       const now = await refuseEarly(
         createSession(queue, lander),
         await readSnapshot(queue, signal),
@@ -70,7 +70,7 @@ async function isRefusedOnTip(
   { origin, snapshot: { tip } }: Queued["session"],
   ticket: TicketEntry,
 ): Promise<boolean> {
-  const { createCloneWorkspace } = await import("../../workspace/clone-workspace.ts");
+  const { createCloneWorkspace } = await import("../../../lander/workspace/clone-workspace.ts");
   const clone = createCloneWorkspace(origin, context.repository(), { noTicketCommands: false });
   if ((await clone.admit(ticket, tip, context.signal))?.verdict === "refused") return true;
   const merge = await clone.merge(ticket, tip, context.signal);

@@ -1,13 +1,13 @@
 /** Lists the files that a task's own commits add or edit. */
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { formatOf } from "../../../git/objects/object-format.ts";
-import { isFileMode } from "../../../git/objects/tree.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
-import { listedDifferences } from "../../../merge/listed-paths.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import { isLockFile } from "../../../merge/gate/exemptions.ts";
-import type { TaskClaim } from "../../tasks/claim.ts";
-import { orElse } from "../../tasks/holdings.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { formatOf } from "../../../../git/objects/object-format.ts";
+import { isFileMode } from "../../../../git/objects/tree.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { listedDifferences } from "../../../../merge/listed-paths.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import { isLockFile } from "../../../../merge/gate/exemptions.ts";
+import type { TaskClaim } from "../../../clone/tasks/claim.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 
 export interface ChangedFile {
   /** A byte string. */

@@ -1,8 +1,8 @@
 /** The gate takes conflict markers in a new file for an example or a test fixture, so the submitter must hear of them. */
-import { attributeLookup } from "../../../git/paths/attributes.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
-import { readText } from "../../secrets/findings.ts";
+import { attributeLookup } from "../../../../git/paths/attributes.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { treeFiles } from "../../../../git/worktree/work-tree-settings.ts";
+import { readText } from "../../../clone/guard/findings.ts";
 import { treeOf } from "./changed-files.ts";
 import type { Submission } from "./types.ts";
 

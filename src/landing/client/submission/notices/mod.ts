@@ -1,5 +1,5 @@
 /** What a submit says about an admitted request before its ticket is queued. A notice reads only the clone, and stops nothing. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import type { Admitted } from "../admit/types.ts";
 import type { Pipeline, Prepared } from "../types.ts";
 import { changedFiles } from "./changed-files.ts";

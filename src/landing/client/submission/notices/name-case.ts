@@ -2,13 +2,13 @@
  * Warns of a new name that differs from another only by case. Nothing is fetched for this, so the other name may be
  * unknown until the ticket has landed. All steps use the same text, which one call prints only once.
  */
-import { commitInfo, mergeBases } from "../../../git/history/history.ts";
-import { eitherOf } from "../../../git/objects/either-of.ts";
-import { quotePath } from "../../../git/paths/path-quote.ts";
-import type { Oid } from "../../../git/types.ts";
-import { caseClashes } from "../../../merge/case-clashes.ts";
-import type { ResultDocument } from "../../schemas.ts";
-import { orElse } from "../../tasks/holdings.ts";
+import { commitInfo, mergeBases } from "../../../../git/history/history.ts";
+import { eitherOf } from "../../../../git/objects/either-of.ts";
+import { quotePath } from "../../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { caseClashes } from "../../../../merge/case-clashes.ts";
+import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import type { Pipeline, Queued } from "../types.ts";
 import { treeOf } from "./changed-files.ts";

@@ -1,8 +1,8 @@
 /** Says, before a ticket is queued, that `git push` would go to another repository. */
-import { shellWord } from "../../../advice/shell-word.ts";
-import { configuredPushRemote } from "../../../git/repository/push-remote.ts";
-import { leadsTo } from "../../storage/same-origin.ts";
-import { redactUrl } from "../../../git/transport/remote.ts";
+import { shellWord } from "../../../../advice/shell-word.ts";
+import { configuredPushRemote } from "../../../../git/repository/push-remote.ts";
+import { leadsTo } from "../../../queue/objects/same-origin.ts";
+import { redactUrl } from "../../../../git/transport/remote.ts";
 import type { Submission } from "./types.ts";
 
 export function otherPushRemote({ context, admitted: { admission } }: Submission): string | null {

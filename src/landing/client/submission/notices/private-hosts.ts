@@ -1,11 +1,11 @@
 /** A package manager records the address of a registry proxy in its lock file, and other machines may not reach that. */
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { isFileMode } from "../../../git/objects/tree.ts";
-import type { Oid } from "../../../git/types.ts";
-import { isLockFile } from "../../../merge/gate/exemptions.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import { readText } from "../../secrets/findings.ts";
-import { orElse } from "../../tasks/holdings.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { isFileMode } from "../../../../git/objects/tree.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { isLockFile } from "../../../../merge/gate/exemptions.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import { readText } from "../../../clone/guard/findings.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import { treeOf } from "./changed-files.ts";
 import { listed } from "./listed.ts";

@@ -1,6 +1,6 @@
 /** What a notice takes and gives. */
 import type { Context } from "../../call/context.ts";
-import type { TaskClaim } from "../../tasks/claim.ts";
+import type { TaskClaim } from "../../../clone/tasks/claim.ts";
 import type { Admitted } from "../admit/types.ts";
 import type { Prepared } from "../types.ts";
 import type { ChangedFile } from "./changed-files.ts";

@@ -1,24 +1,24 @@
 /** Warnings of `submit` about the clone and the queue's settings. They never contact the origin or fail the call. */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { isAgentqError } from "../../../errors.ts";
-import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
-import { readSparseIndex } from "../../../git/index/index-file.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { parseTree } from "../../../git/objects/tree.ts";
-import { quotePath } from "../../../git/paths/path-quote.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
-import { untrackedPaths } from "../../../git/worktree/untracked.ts";
-import { openWorkTree } from "../../../git/worktree/work-tree.ts";
-import { hash } from "../../../platform/hash.ts";
-import { compiledEagerly } from "../../../platform/jit.ts";
-import type { BranchConfig } from "../../checks/branch-config.ts";
-import { workAmong } from "../../working-copy/uncommitted.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { TreeLeaf } from "../../../../git/index/tree-leaves.ts";
+import { readSparseIndex } from "../../../../git/index/index-file.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { parseTree } from "../../../../git/objects/tree.ts";
+import { quotePath } from "../../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { untrackedPaths } from "../../../../git/worktree/untracked.ts";
+import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
+import { hash } from "../../../../platform/hash.ts";
+import { compiledEagerly } from "../../../../platform/jit.ts";
+import type { BranchConfig } from "../../../settings/branch-config.ts";
+import { workAmong } from "../../../clone/working-copy/uncommitted.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { listed } from "../notices/listed.ts";
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 
 /** The index of about 5,000 files. Beyond that, the search would make `submit --no-wait` a third slower. */
 const QUICK_INDEX_BYTES = 512 * 1024;
@@ -74,7 +74,7 @@ export async function configAt(objects: ObjectReader, commit: Oid): Promise<Bran
     if (!parseTree(objects.read(tree).data, tree).some(({ path }) => path === "agentq.json")) {
       return null;
     }
-    return (await import("../../checks/branch-config.ts")).readBranchConfig(objects, tree);
+    return (await import("../../../settings/branch-config.ts")).readBranchConfig(objects, tree);
   } catch (error) {
     if (!isAgentqError(error)) throw error;
     return null;

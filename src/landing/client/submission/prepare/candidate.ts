@@ -2,37 +2,40 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { flagsOf, termFlags } from "../../outbox/request.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { recoverMerge, refuseCommittedHalf } from "../../../git/merge-state/in-progress-journal.ts";
-import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
-import { operationInProgress } from "../../../git/merge-state/operation.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { parseIdentity } from "../../../git/objects/identity.ts";
-import { resolveCommit } from "../../../git/refs/revision.ts";
-import { refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { type Change, filterDoubt, uncommittedChanges } from "../../../git/worktree/status.ts";
-import { isReadOnly } from "../../../platform/fs/read-only.ts";
-import { compiledEagerly } from "../../../platform/jit.ts";
-import { checkRequest, type SubmitRequest } from "../../submit/submit-request.ts";
-import { finishRebuild, isRebuilding } from "../../working-copy/rebuild/conflict.ts";
-import type { CommitDocument } from "../../working-copy/schemas.ts";
-import { addedAndDeleted, addedInMerge } from "../../working-copy/summary.ts";
+import { flagsOf, termFlags } from "../../../clone/outbox/request.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import {
+  recoverMerge,
+  refuseCommittedHalf,
+} from "../../../../git/merge-state/in-progress-journal.ts";
+import { readMergeHeads } from "../../../../git/merge-state/merge-state.ts";
+import { operationInProgress } from "../../../../git/merge-state/operation.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { parseIdentity } from "../../../../git/objects/identity.ts";
+import { resolveCommit } from "../../../../git/refs/revision.ts";
+import { refuseMarkedBare } from "../../../../git/repository/marked-bare.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { type Change, filterDoubt, uncommittedChanges } from "../../../../git/worktree/status.ts";
+import { isReadOnly } from "../../../../platform/fs/read-only.ts";
+import { compiledEagerly } from "../../../../platform/jit.ts";
+import { checkRequest, type SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
+import { finishRebuild, isRebuilding } from "../../../clone/working-copy/rebuild/conflict.ts";
+import type { CommitDocument } from "../../../clone/working-copy/schemas.ts";
+import { addedAndDeleted, addedInMerge } from "../../../clone/working-copy/summary.ts";
 import { untrackedWarnings } from "./advice.ts";
 import type { Context } from "../../call/context.ts";
 import { flag, integer, seconds, text } from "../../call/options.ts";
 import { openSession, worktreeOf } from "../../call/session.ts";
 import { noteGivenSubject, wasGivenSubject } from "./given-subject.ts";
-import { spell } from "../../../advice/spell.ts";
+import { spell } from "../../../../advice/spell.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { withFlags } from "../../tasks/inherit.ts";
+import { withFlags } from "../../../clone/tasks/inherit.ts";
 import { isRepairOf, reopenedTask } from "./task.ts";
 import { resolvingTask } from "../resolution/admit.ts";
 import { checkSubmodules } from "./submodule-work.ts";
 import { checkNestedRepositories } from "./nested-work.ts";
-import { isFolderId } from "../../working-copy/nested-repositories.ts";
+import { isFolderId } from "../../../clone/working-copy/nested-repositories.ts";
 import { checkPlaceWarning } from "./check-place.ts";
 
 /** The default of `--verify-timeout`, in seconds. */
@@ -158,7 +161,7 @@ export async function prepareRequest(
   // Without this test, an agent that forgot to save its edits would get somebody else's result.
   const isRepeat = await hasSubject(repository, request.candidate, subject);
   // If everything was committed as "wip", this message is the only description of the work.
-  const { isPlaceholder } = await import("../../integrate/title.ts");
+  const { isPlaceholder } = await import("../../../lander/integrate/title.ts");
   const isUnnamed = !isRepeat && subject !== "" && isPlaceholder(request.subject!);
   return {
     request: isUnnamed ? { ...request, subject } : request,
@@ -182,7 +185,7 @@ async function commitChanges(
   const { signal, progress } = context;
   const repository = context.repository();
   if (isReadOnly(repository.gitDir) && operationInProgress(repository) === null) {
-    const { diff } = await import("../../working-copy/diff.ts");
+    const { diff } = await import("../../../clone/working-copy/diff.ts");
     const { files, warnings } = await diff(repository, { signal, cautious: true });
     for (const warning of warnings) warn(warning);
     if (files.length === 0) return null;
@@ -213,7 +216,7 @@ async function commitChanges(
 
 /** Looks past the merges and squashes with which `submit` and `sync` catch up with the branch. */
 async function hasSubject(repository: Repository, head: Oid, wanted: string): Promise<boolean> {
-  const { claimedCandidate } = await import("../../integrate/merge-commit.ts");
+  const { claimedCandidate } = await import("../../../lander/integrate/merge-commit.ts");
   for (let commit = head;;) {
     const subject = resolveCandidate(repository, commit, "submit").subject!;
     if (subject === wanted || wasGivenSubject(repository, commit, wanted)) return true;

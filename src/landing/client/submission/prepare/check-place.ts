@@ -1,7 +1,7 @@
 /** Notices a `--verify-cmd` that seems to be written for the caller's own directory. */
-import { shellWord } from "../../../advice/shell-word.ts";
-import { currentDirectoryOrNull } from "../../../platform/fs/directory.ts";
-import { WHERE_CHECKS_RUN } from "../../checks/rules-advice.ts";
+import { shellWord } from "../../../../advice/shell-word.ts";
+import { currentDirectoryOrNull } from "../../../../platform/fs/directory.ts";
+import { WHERE_CHECKS_RUN } from "../../../settings/rules-advice.ts";
 
 export function checkPlaceWarning(top: string | null, verifyCmd: string): string | null {
   if (top === null) return null;

@@ -4,8 +4,8 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 
 const MAX_REMEMBERED = 8;
 

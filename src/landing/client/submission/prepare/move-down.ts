@@ -2,16 +2,16 @@
  * Moves a repair that was made on top of a stack down to its task. The clone is then as if the agent had reopened that
  * task and made the repair there, so an error or a kill leaves nothing half done.
  */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { shortIds } from "../../integrate/earlier-work.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
-import { endOf } from "../../tasks/holdings.ts";
-import { union } from "../../tasks/inherit.ts";
-import { argumentFor, describeTask, labelOf, wordsFor } from "../../tasks/naming.ts";
-import { isHeld, isWhole } from "../../tasks/relate.ts";
-import { moveRepair } from "../../working-copy/rebuild/restack.ts";
+import { shortIds } from "../../../lander/integrate/earlier-work.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import { endOf } from "../../../clone/tasks/holdings.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import { argumentFor, describeTask, labelOf, wordsFor } from "../../../clone/tasks/naming.ts";
+import { isHeld, isWhole } from "../../../clone/tasks/relate.ts";
+import { moveRepair } from "../../../clone/working-copy/rebuild/restack.ts";
 import type { Stack } from "../admit/stack.ts";
 import type { Admission } from "../admit/types.ts";
 import { fetchingInto, moveWorktree } from "../requeue.ts";

@@ -1,13 +1,13 @@
 /** Moves a new task off a version of its parent that another clone has replaced, and that will never land. */
 
-import { type Oid } from "../../../git/types.ts";
+import { type Oid } from "../../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { labelOf } from "../../tasks/naming.ts";
-import { successorOf } from "../../tasks/position.ts";
-import { taskState } from "../../tasks/task.ts";
-import { replayTask } from "../../working-copy/rebuild/restack.ts";
-import { isManagedByJj } from "../../working-copy/state.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { labelOf } from "../../../clone/tasks/naming.ts";
+import { successorOf } from "../../../clone/tasks/position.ts";
+import { taskState } from "../../../clone/tasks/task.ts";
+import { replayTask } from "../../../clone/working-copy/rebuild/restack.ts";
+import { isManagedByJj } from "../../../clone/working-copy/state.ts";
 import { type Admitted } from "../admit/types.ts";
 import { trackBranch } from "../conclude/results.ts";
 import { fetchingInto, moveWorktree } from "../requeue.ts";

@@ -1,20 +1,20 @@
 /** Keeps a change from landing without the code in a new folder that has its own `.git`. */
-import type { Flags } from "../../../advice/command.ts";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { pathText } from "../../../merge/state.ts";
-import { isReadOnly } from "../../../platform/fs/read-only.ts";
-import { findingId } from "../../secrets/suspects.ts";
-import { noteAcceptedFolders } from "../../working-copy/left-out.ts";
-import { folderId } from "../../working-copy/nested-repositories.ts";
+import type { Flags } from "../../../../advice/command.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { pathText } from "../../../../merge/state.ts";
+import { isReadOnly } from "../../../../platform/fs/read-only.ts";
+import { findingId } from "../../../clone/guard/suspects.ts";
+import { noteAcceptedFolders } from "../../../clone/working-copy/left-out.ts";
+import { folderId } from "../../../clone/working-copy/nested-repositories.ts";
 import {
   adviceOnSubmodule,
   describeSubmoduleWork,
   isBlocking,
   type SubmoduleWork,
   workInNewRepositories,
-} from "../../working-copy/uncommitted.ts";
+} from "../../../clone/working-copy/uncommitted.ts";
 import { hasLargeIndex, searchUntracked } from "./advice.ts";
 
 interface NestedWorkOptions {

@@ -1,21 +1,21 @@
 /** Shapes the commits of a repair so that the clone's hooks accept them, and a rebase keeps them. */
-import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
-import { storeTree } from "../../../git/objects/tree-store.ts";
-import { updateRef } from "../../../git/refs/ref-update.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
+import { parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
+import { storeTree } from "../../../../git/objects/tree-store.ts";
+import { updateRef } from "../../../../git/refs/ref-update.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { repairNote, splitTrailers } from "../../integrate/messages.ts";
-import { summaryOf, treeBefore } from "../../integrate/provenance/commits.ts";
-import { withPathsOf } from "../../integrate/provenance/tree-edit.ts";
-import { isPlaceholder } from "../../integrate/title.ts";
-import { editsInMerge, taskHistory } from "../../tasks/change.ts";
-import { orElse } from "../../tasks/holdings.ts";
-import { lastTicket, type Task } from "../../tasks/task.ts";
-import { signIfConfigured } from "../../working-copy/identity.ts";
+import { repairNote, splitTrailers } from "../../../lander/integrate/messages.ts";
+import { summaryOf, treeBefore } from "../../../lander/integrate/provenance/commits.ts";
+import { withPathsOf } from "../../../lander/integrate/provenance/tree-edit.ts";
+import { isPlaceholder } from "../../../lander/integrate/title.ts";
+import { editsInMerge, taskHistory } from "../../../clone/tasks/change.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
+import { lastTicket, type Task } from "../../../clone/tasks/task.ts";
+import { signIfConfigured } from "../../../clone/working-copy/identity.ts";
 
 /** The subject and trailers are those of the task's own commit, which the clone's hooks have accepted. */
 export function repairMessage({ objects }: Repository, task: Task): string {

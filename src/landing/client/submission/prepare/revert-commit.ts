@@ -11,21 +11,21 @@
  * Every ticket must pass the checks that it removes. If R also removes what such a check runs, it cannot pass. So a
  * second child of L, which restores only agentq.json, is queued ahead of it.
  */
-import { AgentqError } from "../../../errors.ts";
-import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
-import { commitMessage, parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
-import { compareTreeEntries, parseTree, serializeTree } from "../../../git/objects/tree.ts";
-import { attributeLookup } from "../../../git/paths/attributes.ts";
-import { updateRef } from "../../../git/refs/ref-update.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
-import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { type Overlay, overlay } from "../../../merge/overlay.ts";
-import type { Result } from "../../chain/message-schemas.ts";
-import { CONFIG_FILE, readBranchConfig } from "../../checks/branch-config.ts";
-import { forRevert } from "../../integrate/revert-merge.ts";
-import { deepenToForks } from "../../storage/deepen.ts";
-import { identityLine, signIfConfigured } from "../../working-copy/identity.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
+import { commitMessage, parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
+import { compareTreeEntries, parseTree, serializeTree } from "../../../../git/objects/tree.ts";
+import { attributeLookup } from "../../../../git/paths/attributes.ts";
+import { updateRef } from "../../../../git/refs/ref-update.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { treeFiles } from "../../../../git/worktree/work-tree-settings.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { type Overlay, overlay } from "../../../../merge/overlay.ts";
+import type { Result } from "../../../queue/chain/message-schemas.ts";
+import { CONFIG_FILE, readBranchConfig } from "../../../settings/branch-config.ts";
+import { forRevert } from "../../../lander/integrate/revert-merge.ts";
+import { deepenToForks } from "../../../queue/objects/deepen.ts";
+import { identityLine, signIfConfigured } from "../../../clone/working-copy/identity.ts";
 import type { Context } from "../../call/context.ts";
 import { earlierResult } from "../conclude/results.ts";
 import { type LandingSession, reaches } from "../../call/session.ts";

@@ -1,17 +1,17 @@
 /** Keeps half of a change from landing while its other half is uncommitted in a submodule. */
 import fs from "node:fs";
 import { join } from "node:path";
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { readSparseIndex } from "../../../git/index/index-file.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { pathText } from "../../../merge/state.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { readSparseIndex } from "../../../../git/index/index-file.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { pathText } from "../../../../merge/state.ts";
 import {
   adviceOnSubmodule,
   describeSubmoduleWork,
   isBlocking,
   workInSubmodules,
-} from "../../working-copy/uncommitted.ts";
+} from "../../../clone/working-copy/uncommitted.ts";
 import { hasLargeIndex } from "./advice.ts";
 
 /**

@@ -1,8 +1,8 @@
 /** Opens the queue and the outbox for a submit. */
-import type { AgentqError } from "../../../errors.ts";
+import type { AgentqError } from "../../../../errors.ts";
 import { assertBranchIsClear, offlineBranchWarnings } from "../../call/branch.ts";
 import { callerOf, type LandingSession, openSession, placeOfQueue } from "../../call/session.ts";
-import { createOutbox } from "../../outbox/submissions.ts";
+import { createOutbox } from "../../../clone/outbox/submissions.ts";
 import { resolveRequirement } from "../admit/requirement.ts";
 import type { Admission } from "../admit/types.ts";
 import { isUnreachable, placeAsSet } from "../deliver/offline.ts";

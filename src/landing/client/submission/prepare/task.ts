@@ -1,13 +1,13 @@
 /** What a submit takes from a task's record before it has opened a queue. */
-import type { Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { printableRemote, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
-import { holds, orElse } from "../../tasks/holdings.ts";
-import { labelOf } from "../../tasks/naming.ts";
-import { continuesReopened } from "../../tasks/reopened.ts";
-import { isOpen, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import { rewrittenCommits } from "../../../lander/integrate/provenance/reflog.ts";
+import { holds, orElse } from "../../../clone/tasks/holdings.ts";
+import { labelOf } from "../../../clone/tasks/naming.ts";
+import { continuesReopened } from "../../../clone/tasks/reopened.ts";
+import { isOpen, lastTicket, type Task, taskState } from "../../../clone/tasks/task.ts";
 
 /** The task that this worktree is repairing. */
 export function reopenedTask(context: Context): Task | undefined {

@@ -1,20 +1,20 @@
 /** Recognises the resolution of a conflict with a ticket ahead, which is queued beside its task's original ticket. */
-import type { AgentqError } from "../../../errors.ts";
-import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
+import type { AgentqError } from "../../../../errors.ts";
+import { readMergeHeads } from "../../../../git/merge-state/merge-state.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { parentsOf } from "../../integrate/provenance/commits.ts";
-import type { SubmitRequest } from "../../outbox/request.ts";
-import { alternativesIn, rivalsIn } from "../../tasks/alternatives.ts";
-import type { TaskClaim } from "../../tasks/claim.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { union, withFlags } from "../../tasks/inherit.ts";
-import type { TaskStore } from "../../tasks/store.ts";
-import { isInQueue, type Task } from "../../tasks/task.ts";
-import { readNotes, type Resolving } from "../../working-copy/switch/notes.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { parentsOf } from "../../../lander/integrate/provenance/commits.ts";
+import type { SubmitRequest } from "../../../clone/outbox/request.ts";
+import { alternativesIn, rivalsIn } from "../../../clone/tasks/alternatives.ts";
+import type { TaskClaim } from "../../../clone/tasks/claim.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { union, withFlags } from "../../../clone/tasks/inherit.ts";
+import type { TaskStore } from "../../../clone/tasks/store.ts";
+import { isInQueue, type Task } from "../../../clone/tasks/task.ts";
+import { readNotes, type Resolving } from "../../../clone/working-copy/switch/notes.ts";
 import type { Admission } from "../admit/types.ts";
 import { objectionToOtherEdits } from "./other-edits.ts";
 

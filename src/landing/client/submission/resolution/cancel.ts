@@ -1,12 +1,12 @@
 /** Cancels an original ticket together with its resolutions. It needs only the origin, so any clone can do that. */
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { numberOf, type TicketEntry } from "../../chain/chain.ts";
-import { hasResult } from "../../chain/early.ts";
-import { isBehindGap } from "../../chain/messages.ts";
-import { ticketsFrom } from "../../chain/read-ahead.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { originalOf } from "../../tasks/alternatives.ts";
+import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import { isBehindGap } from "../../../queue/chain/messages.ts";
+import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { originalOf } from "../../../clone/tasks/alternatives.ts";
 import { cancelIn } from "../deliver/cancel.ts";
 
 /** How many waiting tickets are searched. */

@@ -1,31 +1,31 @@
 /** Queues a task's resolutions beside its new ticket, so that the agent does not resolve the same conflicts again. */
-import { spell } from "../../../advice/spell.ts";
-import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
-import type { Oid } from "../../../git/types.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { nameOfTicket, taskNumberOf } from "../../chain/task-names.ts";
-import { requestOf, type SubmitRequest } from "../../outbox/request.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { nameOfTicket, taskNumberOf } from "../../../queue/chain/task-names.ts";
+import { requestOf, type SubmitRequest } from "../../../clone/outbox/request.ts";
 import {
   alternativesIn,
   hasRepair,
   isBlockedBy,
   newRivalsIn,
   rivalsIn,
-} from "../../tasks/alternatives.ts";
-import { updateTicket } from "../../tasks/events.ts";
-import { plainRequest, union } from "../../tasks/inherit.ts";
-import { labelOf, wordsFor } from "../../tasks/naming.ts";
-import type { Attempt, Task } from "../../tasks/task.ts";
-import { commitsAhead } from "../../working-copy/rebuild/landing-order.ts";
-import { type Move, moveResolution } from "../../working-copy/rebuild/move-resolution.ts";
+} from "../../../clone/tasks/alternatives.ts";
+import { updateTicket } from "../../../clone/tasks/events.ts";
+import { plainRequest, union } from "../../../clone/tasks/inherit.ts";
+import { labelOf, wordsFor } from "../../../clone/tasks/naming.ts";
+import type { Attempt, Task } from "../../../clone/tasks/task.ts";
+import { commitsAhead } from "../../../clone/working-copy/rebuild/landing-order.ts";
+import { type Move, moveResolution } from "../../../clone/working-copy/rebuild/move-resolution.ts";
 import {
   historyForMerge,
   mergeWithTicket,
   unsettledBase,
-} from "../../working-copy/ticket-merge.ts";
+} from "../../../clone/working-copy/ticket-merge.ts";
 import { withNewSnapshot } from "../sharing/lookup.ts";
 import type { Queued } from "../types.ts";
 import { mergeRivals } from "./merge-rivals.ts";

@@ -1,20 +1,26 @@
 /** Makes `submit` and `wait` follow a task from one of its tickets to the one that decides it. */
-import { isAgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import type { ResultEntry } from "../../chain/chain.ts";
-import { hasResult } from "../../chain/early.ts";
-import type { After } from "../../chain/message-schemas.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { isForQueue } from "../../outbox/matching.ts";
-import { alternativesIn, isBlockedBy } from "../../tasks/alternatives.ts";
-import { taskQueueOf } from "../../tasks/events.ts";
-import { labelOf } from "../../tasks/naming.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
-import { isForBranchOf, isInQueue, lastTicket, type Task, taskState } from "../../tasks/task.ts";
+import type { ResultEntry } from "../../../queue/chain/chain.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import type { After } from "../../../queue/chain/message-schemas.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { isForQueue } from "../../../clone/outbox/matching.ts";
+import { alternativesIn, isBlockedBy } from "../../../clone/tasks/alternatives.ts";
+import { taskQueueOf } from "../../../clone/tasks/events.ts";
+import { labelOf } from "../../../clone/tasks/naming.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
+import {
+  isForBranchOf,
+  isInQueue,
+  lastTicket,
+  type Task,
+  taskState,
+} from "../../../clone/tasks/task.ts";
 import type { Admission } from "../admit/types.ts";
 import { currentTicket, withNewSnapshot } from "../sharing/lookup.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";

@@ -1,10 +1,10 @@
 /** A repair may merge several tickets. All its merges but the last are committed without the agent. */
-import type { Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import type { TicketEntry } from "../../chain/chain.ts";
-import { commitLike } from "../../working-copy/rebuild/restack.ts";
-import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
+import type { TicketEntry } from "../../../queue/chain/chain.ts";
+import { commitLike } from "../../../clone/working-copy/rebuild/restack.ts";
+import { mergeWithTicket } from "../../../clone/working-copy/ticket-merge.ts";
 
 /** Merges each ticket in turn, and changes no ref or file. Null after a conflict. */
 export async function mergeRivals(

@@ -1,17 +1,17 @@
 /** Keeps other work out of a resolution. If the original landed instead, the task would be done without that work. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { asBuffer } from "../../../git/objects/oid.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
-import { isRegular } from "../../../merge/entry.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import { findResult } from "../../chain/early.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import type { Resolving } from "../../working-copy/switch/notes.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { asBuffer } from "../../../../git/objects/oid.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { isRegular } from "../../../../merge/entry.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import type { Resolving } from "../../../clone/working-copy/switch/notes.ts";
 import type { Admission } from "../admit/types.ts";
-import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
-import { hasRepair, newRivalsIn, rivalsIn } from "../../tasks/alternatives.ts";
+import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
+import { hasRepair, newRivalsIn, rivalsIn } from "../../../clone/tasks/alternatives.ts";
 import { mayLand } from "./rivals.ts";
 
 /**

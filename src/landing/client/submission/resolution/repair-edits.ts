@@ -1,13 +1,13 @@
 /** A failed check marks no lines, so the two sides' changes have to show which edits belong in its repair. */
-import { asBuffer } from "../../../git/objects/oid.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { isRegular } from "../../../merge/entry.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import { isExplained } from "../../train/collisions/explained.ts";
-import type { Resolving } from "../../working-copy/switch/notes.ts";
-import type { ChangedText } from "../../workspace/changed-texts.ts";
+import { asBuffer } from "../../../../git/objects/oid.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { isRegular } from "../../../../merge/entry.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { isExplained } from "../../../lander/train/collisions/explained.ts";
+import type { Resolving } from "../../../clone/working-copy/switch/notes.ts";
+import type { ChangedText } from "../../../lander/workspace/changed-texts.ts";
 
 const MAX_BYTES = 2 ** 20;
 

@@ -1,12 +1,12 @@
 /** Asks the queue about the ticket ahead that a resolution merges. */
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { findResult } from "../../chain/early.ts";
-import { readControl } from "../../lease/control.ts";
-import type { TicketEntry } from "../../chain/chain.ts";
-import type { After } from "../../chain/message-schemas.ts";
-import { nameOfTicket } from "../../chain/task-names.ts";
-import { rivalsIn } from "../../tasks/alternatives.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { readControl } from "../../../queue/lease/control.ts";
+import type { TicketEntry } from "../../../queue/chain/chain.ts";
+import type { After } from "../../../queue/chain/message-schemas.ts";
+import { nameOfTicket } from "../../../queue/chain/task-names.ts";
+import { rivalsIn } from "../../../clone/tasks/alternatives.ts";
 
 /** Whether the ticket has landed, or still waits. */
 export async function mayLand(

@@ -5,28 +5,28 @@
  *     have not landed     only edits that adapt to them   a backup ref, which a warning names
  *     have landed         any edits                       a draft, which fails `wait`
  */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { storeTree } from "../../../git/objects/tree-store.ts";
-import { updateRef } from "../../../git/refs/ref-update.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { storeTree } from "../../../../git/objects/tree-store.ts";
+import { updateRef } from "../../../../git/refs/ref-update.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import { updateTicket } from "../../tasks/events.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { labelOf } from "../../tasks/naming.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { updateTicket } from "../../../clone/tasks/events.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { labelOf } from "../../../clone/tasks/naming.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
 import {
   type Attempt,
   isOnBranch,
   type Task,
   taskState,
   unsettledRepairs,
-} from "../../tasks/task.ts";
-import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
-import { listDrafts, newDraft } from "../../working-copy/switch/drafts.ts";
-import { mergeWithTicket } from "../../working-copy/ticket-merge.ts";
+} from "../../../clone/tasks/task.ts";
+import { BACKUP_REFS } from "../../../clone/working-copy/rebuild/rebuild.ts";
+import { listDrafts, newDraft } from "../../../clone/working-copy/switch/drafts.ts";
+import { mergeWithTicket } from "../../../clone/working-copy/ticket-merge.ts";
 import { trackBranch } from "../conclude/results.ts";
 import { cancelIn } from "../deliver/cancel.ts";
 import { withNewSnapshot } from "../sharing/lookup.ts";

@@ -1,17 +1,17 @@
 /** Tells other clones that a task is being repaired here, or that its tickets were only withdrawn. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { formatDuration } from "../../../platform/format.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { formatDuration } from "../../../../platform/format.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, worktreeOf } from "../../call/session.ts";
-import { changeClaims, type RepairClaim } from "../../chain/claims.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { union } from "../../tasks/inherit.ts";
-import type { QueueView } from "../../tasks/ledger/read.ts";
-import { describeTask, labelOf, ticketNumbers } from "../../tasks/naming.ts";
-import type { Task } from "../../tasks/task.ts";
-import { ELSEWHERE, isOrphaned, worktreeId } from "../../tasks/worktree-id.ts";
-import { nameOfUser } from "../../working-copy/identity.ts";
+import { changeClaims, type RepairClaim } from "../../../queue/chain/claims.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
+import { describeTask, labelOf, ticketNumbers } from "../../../clone/tasks/naming.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
+import { ELSEWHERE, isOrphaned, worktreeId } from "../../../clone/tasks/worktree-id.ts";
+import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 import { requirementOf } from "../admit/requirement.ts";
 import { ledgerFrom } from "./lookup.ts";
 

@@ -1,11 +1,11 @@
 /** Compares two changes by the lines that they add and remove in each file, and by where those are. */
 import { hash } from "node:crypto";
-import { asBuffer } from "../../../git/objects/oid.ts";
-import { isRegular } from "../../../merge/entry.ts";
-import type { Overlay } from "../../../merge/overlay.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import type { OwnChange } from "../../tasks/change.ts";
-import { diffText } from "../../working-copy/file-diff.ts";
+import { asBuffer } from "../../../../git/objects/oid.ts";
+import { isRegular } from "../../../../merge/entry.ts";
+import type { Overlay } from "../../../../merge/overlay.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import type { OwnChange } from "../../../clone/tasks/change.ts";
+import { diffText } from "../../../clone/working-copy/file-diff.ts";
 
 const MAX_TEXT_BYTES = 8 * 2 ** 20;
 

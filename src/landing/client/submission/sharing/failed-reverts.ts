@@ -1,13 +1,16 @@
 /** Reads which reverts have been tried in vain on a broken branch. */
 import type { Context } from "../../call/context.ts";
-import { hasResult } from "../../chain/early.ts";
-import type { ResultDocument } from "../../result-schema.ts";
-import { isFailedRevert } from "../../tasks/ledger/derive.ts";
-import type { QueueView } from "../../tasks/ledger/read.ts";
-import { sharedTaskOf } from "../../tasks/refresh.ts";
-import { lastTicket, type Task } from "../../tasks/task.ts";
-import { adviseOnBreakage } from "../../train/broken/advice.ts";
-import { recordedFailedReverts, withFailedReverts } from "../../train/broken/failed-reverts.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
+import { isFailedRevert } from "../../../clone/tasks/ledger/derive.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
+import { sharedTaskOf } from "../../../clone/tasks/refresh.ts";
+import { lastTicket, type Task } from "../../../clone/tasks/task.ts";
+import { adviseOnBreakage } from "../../../lander/train/broken/advice.ts";
+import {
+  recordedFailedReverts,
+  withFailedReverts,
+} from "../../../lander/train/broken/failed-reverts.ts";
 import { ledgerFrom, withNewSnapshot } from "./lookup.ts";
 
 /** The names of those tasks that are such reverts. It makes a request only if the branch was blamed for one of them. */

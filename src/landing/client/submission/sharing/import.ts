@@ -1,22 +1,22 @@
 /** Brings another clone's task into this one, with its stack. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, printableRemote } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { readDecisions } from "../../chain/decision-log.ts";
-import { isClosing } from "../../chain/decisions.ts";
-import { unknownTicket } from "../../chain/snapshot.ts";
-import { importTask, recordOfShared, stackAround } from "../../tasks/import.ts";
-import { union } from "../../tasks/inherit.ts";
-import type { Ledger, SharedTask } from "../../tasks/ledger/derive.ts";
-import type { QueueView } from "../../tasks/ledger/read.ts";
-import { refreshTasks } from "../../tasks/refresh.ts";
-import { inMemory } from "../../tasks/store.ts";
-import type { Task } from "../../tasks/task.ts";
-import { deepenToForks } from "../../storage/deepen.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { readDecisions } from "../../../queue/chain/decision-log.ts";
+import { isClosing } from "../../../queue/chain/decisions.ts";
+import { unknownTicket } from "../../../queue/chain/snapshot.ts";
+import { importTask, recordOfShared, stackAround } from "../../../clone/tasks/import.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import type { Ledger, SharedTask } from "../../../clone/tasks/ledger/derive.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
+import { refreshTasks } from "../../../clone/tasks/refresh.ts";
+import { inMemory } from "../../../clone/tasks/store.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
+import { deepenToForks } from "../../../queue/objects/deepen.ts";
 import { ledgerFrom, mayBeShared } from "./lookup.ts";
 
 /** The unfinished tasks, and the task of a ticket. @throws `ticket-unknown` */

@@ -2,7 +2,7 @@
  * `submit --key`: ties a task to an orchestrator's job, so that the job can run again in any clone.
  *
  *     the key's task       a repeat
- *     none                 starts it; submit/fence.ts lets only one of two such tickets in
+ *     none                 starts it; enqueue/fence.ts lets only one of two such tickets in
  *     refused              repairs it from another worktree, or under its title, unless it is claimed
  *     waiting or landed    follows its ticket if the change is the same, and fails otherwise
  *     landed, then undone  fails; with `--again`, it starts a task that takes the key over
@@ -10,28 +10,34 @@
  *
  * Other work in the task's own worktree goes through admission, which fails unless it continues that task.
  */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import { updateRef } from "../../../git/refs/ref-update.ts";
-import { type Oid } from "../../../git/types.ts";
-import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { updateRef } from "../../../../git/refs/ref-update.ts";
+import { type Oid } from "../../../../git/types.ts";
+import { isReadOnly } from "../../../../platform/fs/read-only.ts";
 import { startCheckpoint } from "../../call/checkpoint.ts";
 import { worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { shortIds } from "../../integrate/earlier-work.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
-import { endOf, holdingsAt, holds, isMerge, unlandedCommits } from "../../tasks/holdings.ts";
-import { recordOfShared } from "../../tasks/import.ts";
-import { hasKey, type SharedTask } from "../../tasks/ledger/derive.ts";
-import { revertInEffect } from "../../tasks/ledger/document.ts";
-import { NEARBY, resultsBeyond } from "../../tasks/ledger/recall.ts";
-import { argumentFor, describeTask, fieldsFor } from "../../tasks/naming.ts";
-import { findTasks, type Task } from "../../tasks/task.ts";
-import { ELSEWHERE } from "../../tasks/worktree-id.ts";
-import { BACKUP_REFS } from "../../working-copy/rebuild/rebuild.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { shortIds } from "../../../lander/integrate/earlier-work.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import {
+  endOf,
+  holdingsAt,
+  holds,
+  isMerge,
+  unlandedCommits,
+} from "../../../clone/tasks/holdings.ts";
+import { recordOfShared } from "../../../clone/tasks/import.ts";
+import { hasKey, type SharedTask } from "../../../clone/tasks/ledger/derive.ts";
+import { revertInEffect } from "../../../clone/tasks/ledger/document.ts";
+import { NEARBY, resultsBeyond } from "../../../clone/tasks/ledger/recall.ts";
+import { argumentFor, describeTask, fieldsFor } from "../../../clone/tasks/naming.ts";
+import { findTasks, type Task } from "../../../clone/tasks/task.ts";
+import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
+import { BACKUP_REFS } from "../../../clone/working-copy/rebuild/rebuild.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import type { Admission } from "../admit/types.ts";
 import { hasSettings } from "../admit/unchecked-branch.ts";

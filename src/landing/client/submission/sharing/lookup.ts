@@ -1,19 +1,19 @@
 /** Finds a task by any of its ticket numbers, with the origin alone. */
-import type { Flags } from "../../../advice/command.ts";
+import type { Flags } from "../../../../advice/command.ts";
 import type { Context } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { findResult } from "../../chain/early.ts";
-import { nullIfGap } from "../../chain/messages.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../../chain/snapshot.ts";
-import { readControl } from "../../lease/control.ts";
-import { originalOf } from "../../tasks/alternatives.ts";
-import type { Ledger, SharedTask } from "../../tasks/ledger/derive.ts";
-import type { Reader } from "../../tasks/ledger/document.ts";
-import type { LedgerOptions, QueueView } from "../../tasks/ledger/read.ts";
-import type { Recalled, Selection } from "../../tasks/ledger/recall.ts";
-import { currentLine } from "../../working-copy/switch/lines.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { nullIfGap } from "../../../queue/chain/messages.ts";
+import { type Queue, readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import { readControl } from "../../../queue/lease/control.ts";
+import { originalOf } from "../../../clone/tasks/alternatives.ts";
+import type { Ledger, SharedTask } from "../../../clone/tasks/ledger/derive.ts";
+import type { Reader } from "../../../clone/tasks/ledger/document.ts";
+import type { LedgerOptions, QueueView } from "../../../clone/tasks/ledger/read.ts";
+import type { Recalled, Selection } from "../../../clone/tasks/ledger/recall.ts";
+import { currentLine } from "../../../clone/working-copy/switch/lines.ts";
 
 const ledgerOptionsOf = (context: Context): LedgerOptions => ({
   state: stateOrNull(context),
@@ -26,7 +26,7 @@ export async function ledgerFrom(
   view: QueueView,
   selection: Selection & Pick<LedgerOptions, "repairsReverts"> = {},
 ): Promise<Recalled> {
-  const { readLedger } = await import("../../tasks/ledger/recall.ts");
+  const { readLedger } = await import("../../../clone/tasks/ledger/recall.ts");
   return await readLedger(view, { ...selection, ...ledgerOptionsOf(context) });
 }
 
@@ -36,7 +36,7 @@ export async function ledgerSince(
   view: QueueView,
   ticket: number,
 ): Promise<Ledger> {
-  const { readSince } = await import("../../tasks/ledger/recall.ts");
+  const { readSince } = await import("../../../clone/tasks/ledger/recall.ts");
   return await readSince(view, [ticket], ledgerOptionsOf(context));
 }
 

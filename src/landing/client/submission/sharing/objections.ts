@@ -1,15 +1,15 @@
 /** Stops work on a task that somebody else has ended, or has repaired first. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { isEnabled, type Requirement } from "../../checks/requires.ts";
-import { holds } from "../../tasks/holdings.ts";
-import { describeTask, fieldsFor, wordsFor } from "../../tasks/naming.ts";
-import { isHeld } from "../../tasks/relate.ts";
-import { isVetoed, lastTicket, type Task, taskState } from "../../tasks/task.ts";
-import { ELSEWHERE } from "../../tasks/worktree-id.ts";
-import { whyClosed } from "../../tasks/refusal/describe.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { isEnabled, type Requirement } from "../../../settings/requires.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
+import { describeTask, fieldsFor, wordsFor } from "../../../clone/tasks/naming.ts";
+import { isHeld } from "../../../clone/tasks/relate.ts";
+import { isVetoed, lastTicket, type Task, taskState } from "../../../clone/tasks/task.ts";
+import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
+import { whyClosed } from "../../../clone/tasks/refusal/describe.ts";
 import type { Stack } from "../admit/stack.ts";
 
 export function vetoOf(task: Task): AgentqError {

@@ -1,13 +1,13 @@
 /** Asks the files at the branch's tip whether a landing still stands. Where they cannot tell, the records decide. */
-import type { Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { readingTrees } from "../../call/read-trees.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { findResult } from "../../chain/early.ts";
-import { requirementOfTree } from "../../checks/read-requirement.ts";
-import { type Feature, isEnabled } from "../../checks/requires.ts";
-import { type Presence, presenceIn, UNKNOWN_PRESENCE } from "../../integrate/presence.ts";
-import { formatOf, isZeroOid } from "../../../git/objects/object-format.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { requirementOfTree } from "../../../settings/read-requirement.ts";
+import { type Feature, isEnabled } from "../../../settings/requires.ts";
+import { type Presence, presenceIn, UNKNOWN_PRESENCE } from "../../../lander/integrate/presence.ts";
+import { formatOf, isZeroOid } from "../../../../git/objects/object-format.ts";
 
 export interface Landed {
   readonly ticket: number;

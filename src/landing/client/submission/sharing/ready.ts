@@ -1,22 +1,22 @@
 /** Queues anybody's task again if its cause has gone and its commit needs no replay. That takes no clone. */
-import { isAgentqError } from "../../../errors.ts";
-import { systemClock } from "../../../platform/clock.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, reaches, repositoryWith } from "../../call/session.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { readSnapshot } from "../../chain/snapshot.ts";
-import { requestOf } from "../../outbox/request.ts";
-import { isFenced } from "../../submit/fence.ts";
-import { participantId } from "../../submit/participant.ts";
-import { pushTicket } from "../../submit/push.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { requestOf } from "../../../clone/outbox/request.ts";
+import { isFenced } from "../../../clone/enqueue/fence.ts";
+import { participantId } from "../../../clone/enqueue/participant.ts";
+import { pushTicket } from "../../../clone/enqueue/push.ts";
 import {
   type Ledger,
   liveClaim,
   newestTicket,
   type SharedTask,
-} from "../../tasks/ledger/derive.ts";
-import { titleOfShared } from "../../tasks/ledger/open.ts";
-import { quoteTitle } from "../../tasks/naming.ts";
+} from "../../../clone/tasks/ledger/derive.ts";
+import { titleOfShared } from "../../../clone/tasks/ledger/open.ts";
+import { quoteTitle } from "../../../clone/tasks/naming.ts";
 import { cancelIfClosed } from "../deliver/cancel.ts";
 import { ledgerFrom, mayBeShared } from "./lookup.ts";
 

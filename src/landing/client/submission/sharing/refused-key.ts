@@ -2,16 +2,20 @@
  * Keeps the commits that `submit --key` has turned down from landing with a later submit. They stay in the worktree,
  * where `wait` takes them for unsubmitted work, and the origin cannot recognize them without their key.
  */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { isReadOnly } from "../../../../platform/fs/read-only.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { shortIds } from "../../integrate/earlier-work.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
-import { unlandedCommits } from "../../tasks/holdings.ts";
-import { union } from "../../tasks/inherit.ts";
-import { readNotes, type WorktreeNotes, writeNotes } from "../../working-copy/switch/notes.ts";
+import { shortIds } from "../../../lander/integrate/earlier-work.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import { unlandedCommits } from "../../../clone/tasks/holdings.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import {
+  readNotes,
+  type WorktreeNotes,
+  writeNotes,
+} from "../../../clone/working-copy/switch/notes.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import type { Admission } from "../admit/types.ts";
 

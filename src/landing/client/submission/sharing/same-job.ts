@@ -1,17 +1,17 @@
 /** Compares the change of a job's repeat with that of the task which has its key. */
-import type { Oid } from "../../../git/types.ts";
-import { overlay } from "../../../merge/overlay.ts";
-import { peek } from "../../../git/history/shallow-fetch.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { overlay } from "../../../../merge/overlay.ts";
+import { peek } from "../../../../git/history/shallow-fetch.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { findResult } from "../../chain/early.ts";
-import { summaryOf } from "../../integrate/provenance/commits.ts";
-import { originalOf } from "../../tasks/alternatives.ts";
-import { ownChange, taskHistory } from "../../tasks/change.ts";
-import { union } from "../../tasks/inherit.ts";
-import { parentLink, type SharedTask } from "../../tasks/ledger/derive.ts";
-import type { Task } from "../../tasks/task.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { originalOf } from "../../../clone/tasks/alternatives.ts";
+import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
+import { union } from "../../../clone/tasks/inherit.ts";
+import { parentLink, type SharedTask } from "../../../clone/tasks/ledger/derive.ts";
+import type { Task } from "../../../clone/tasks/task.ts";
 import { fetchingInto } from "../requeue.ts";
 import { editsOf, type FileEdit, isSameEdit } from "./edits.ts";
 

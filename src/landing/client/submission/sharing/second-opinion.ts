@@ -4,11 +4,11 @@
  */
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, stateOrNull } from "../../call/session.ts";
-import { findResult } from "../../chain/early.ts";
-import { siteName } from "../../runs/machine-name.ts";
-import { openRunStore, queueKey } from "../../runs/run-store.ts";
-import type { SharedTask } from "../../tasks/ledger/derive.ts";
-import { HOST } from "../../train/facts.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { siteName } from "../../../checks/runs/machine-name.ts";
+import { openRunStore, queueKey } from "../../../checks/runs/run-store.ts";
+import type { SharedTask } from "../../../clone/tasks/ledger/derive.ts";
+import { HOST } from "../../../lander/train/facts.ts";
 
 /** @param refused the tasks that wait for a repair of the tip */
 export async function needsSecondOpinion(

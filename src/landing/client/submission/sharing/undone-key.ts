@@ -1,12 +1,12 @@
 /** The repeat of a job whose change has landed and was taken out again. Somebody may have meant that, so it stops. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import type { Oid } from "../../../git/types.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { shortIds } from "../../integrate/earlier-work.ts";
-import { submitFlags, type SubmitRequest } from "../../outbox/request.ts";
-import type { SharedTask } from "../../tasks/ledger/derive.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { shortIds } from "../../../lander/integrate/earlier-work.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import type { SharedTask } from "../../../clone/tasks/ledger/derive.ts";
 import type { Admission } from "../admit/types.ts";
 import { howUndone } from "../conclude/standing.ts";
 import { landingOfTicket, presenceOnBranch } from "./on-branch.ts";

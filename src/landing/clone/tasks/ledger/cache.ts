@@ -4,10 +4,10 @@
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { makeBelow } from "../../../platform/fs/make-below.ts";
-import { hash } from "../../../platform/hash.ts";
-import { VERSION } from "../../../platform/version.ts";
-import type { Queue } from "../../chain/snapshot.ts";
+import { makeBelow } from "../../../../platform/fs/make-below.ts";
+import { hash } from "../../../../platform/hash.ts";
+import { VERSION } from "../../../../platform/version.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
 
 export interface LedgerFile<T> {
   read(): T | null;

@@ -11,15 +11,19 @@
  */
 import { hash } from "node:crypto";
 import * as z from "zod/mini";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
-import { groupBy } from "../../../platform/group-by.ts";
-import { chainCommit, type NewCommit, parseChainCommit } from "../../chain/chain-commit.ts";
-import { count, oid } from "../../chain/message-schemas.ts";
-import { MAX_MESSAGE_BYTES } from "../../chain/messages.ts";
-import { checkpointRef } from "../../chain/names.ts";
-import { pushOnce } from "../../chain/push.ts";
-import type { Queue } from "../../chain/snapshot.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { groupBy } from "../../../../platform/group-by.ts";
+import {
+  chainCommit,
+  type NewCommit,
+  parseChainCommit,
+} from "../../../queue/chain/chain-commit.ts";
+import { count, oid } from "../../../queue/chain/message-schemas.ts";
+import { MAX_MESSAGE_BYTES } from "../../../queue/chain/messages.ts";
+import { checkpointRef } from "../../../queue/chain/names.ts";
+import { pushOnce } from "../../../queue/chain/push.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
 import { union } from "../inherit.ts";
 import type { QueueView } from "./read.ts";
 

@@ -1,11 +1,16 @@
 /** Derives every task of a queue from its tickets, results, decisions and claims. It does no I/O. */
-import type { Oid } from "../../../git/types.ts";
-import { groupBy } from "../../../platform/group-by.ts";
-import type { RepairClaim } from "../../chain/claims.ts";
-import { describeClosing } from "../../chain/decision-text.ts";
-import { type Closing, type Decision, isClosing, isWithdrawal } from "../../chain/decisions.ts";
-import type { After } from "../../chain/message-schemas.ts";
-import { REASONS } from "../../chain/reasons.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { groupBy } from "../../../../platform/group-by.ts";
+import type { RepairClaim } from "../../../queue/chain/claims.ts";
+import { describeClosing } from "../../../queue/chain/decision-text.ts";
+import {
+  type Closing,
+  type Decision,
+  isClosing,
+  isWithdrawal,
+} from "../../../queue/chain/decisions.ts";
+import type { After } from "../../../queue/chain/message-schemas.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
 import { alternativesIn, decidingAmong, isBlockedBy, originalOf } from "../alternatives.ts";
 import { ticketNumbers } from "../naming.ts";
 import { type Attempt, type Fate, fateOf } from "../task.ts";

@@ -1,6 +1,6 @@
 /** Says what has become of a task. Everything that states a task's fate starts from here. It does no I/O. */
-import type { Flags } from "../../../advice/command.ts";
-import { REASONS, WITHDRAWAL } from "../../chain/reasons.ts";
+import type { Flags } from "../../../../advice/command.ts";
+import { REASONS, WITHDRAWAL } from "../../../queue/chain/reasons.ts";
 import type { SharedFacts } from "../refusal/facts.ts";
 import { commandOf, stepAfterRefusal } from "../refusal/table.ts";
 import type { Attempt } from "../task.ts";

@@ -1,5 +1,5 @@
 /** Which tasks must be derived together for their states to be right. It mirrors what derive.ts looks at. */
-import type { Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { fateOf, isOnBranch } from "../task.ts";
 import { landedBelow, type Ledger, revertedTicket, type SharedTask } from "./derive.ts";
 

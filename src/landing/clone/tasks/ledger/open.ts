@@ -1,7 +1,7 @@
 /** Lists everybody's open tasks, and says what each needs. */
-import { spell } from "../../../advice/spell.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
-import { readControl } from "../../lease/control.ts";
+import { spell } from "../../../../advice/spell.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
+import { readControl } from "../../../queue/lease/control.ts";
 import { ledgerFile } from "./cache.ts";
 import { isUnfinished, type Ledger, ledgerOf, newestTicket, type SharedTask } from "./derive.ts";
 import type { LedgerOptions, QueueView } from "./read.ts";

@@ -2,11 +2,11 @@
  * Fetches a long range of both numbered chains in three requests. The heads' skip lists name every 256th entry, those
  * name every eighth, and those name the rest. The walk that follows still checks each step.
  */
-import type { Oid } from "../../../git/types.ts";
-import { decodeEntry } from "../../chain/chain-entry.ts";
-import { type Entry, type NumberedChain, numberOf } from "../../chain/chain.ts";
-import { NEAR } from "../../chain/skip.ts";
-import type { Queue } from "../../chain/snapshot.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { decodeEntry } from "../../../queue/chain/chain-entry.ts";
+import { type Entry, type NumberedChain, numberOf } from "../../../queue/chain/chain.ts";
+import { NEAR } from "../../../queue/chain/skip.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
 
 export interface ChainRange {
   readonly chain: NumberedChain;

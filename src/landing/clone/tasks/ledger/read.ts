@@ -1,14 +1,19 @@
 /** Reads the tickets and results of a queue from some number on. */
-import type { Oid, Origin } from "../../../git/types.ts";
-import { systemClock } from "../../../platform/clock.ts";
-import { expectMuchWork } from "../../../platform/jit.ts";
-import { createChainReader, type Entry, type NumberedChain, numberOf } from "../../chain/chain.ts";
-import { readClaims } from "../../chain/claims.ts";
-import { nullIfGap } from "../../chain/messages.ts";
-import { standingResult } from "../../chain/overwritten.ts";
-import { readAhead } from "../../chain/read-ahead.ts";
-import type { Queue, Snapshot } from "../../chain/snapshot.ts";
-import { readControl } from "../../lease/control.ts";
+import type { Oid, Origin } from "../../../../git/types.ts";
+import { systemClock } from "../../../../platform/clock.ts";
+import { expectMuchWork } from "../../../../platform/jit.ts";
+import {
+  createChainReader,
+  type Entry,
+  type NumberedChain,
+  numberOf,
+} from "../../../queue/chain/chain.ts";
+import { readClaims } from "../../../queue/chain/claims.ts";
+import { nullIfGap } from "../../../queue/chain/messages.ts";
+import { standingResult } from "../../../queue/chain/overwritten.ts";
+import { readAhead } from "../../../queue/chain/read-ahead.ts";
+import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
+import { readControl } from "../../../queue/lease/control.ts";
 import { ledgerFile } from "./cache.ts";
 import type { Records } from "./derive.ts";
 import { type ChainRange, prefetchRanges } from "./prefetch.ts";

@@ -2,12 +2,12 @@
  * Reads the tasks that a command asks about: the entries after the checkpoint, those that it carries, and the old ones
  * that these lead to. Without a usable checkpoint, it reads the whole queue, and gives the same answers.
  */
-import { isAgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
-import { readDecisions } from "../../chain/decision-log.ts";
-import { findResult } from "../../chain/early.ts";
-import { CHECKPOINT_EVERY } from "../../chain/names.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { readDecisions } from "../../../queue/chain/decision-log.ts";
+import { findResult } from "../../../queue/chain/early.ts";
+import { CHECKPOINT_EVERY } from "../../../queue/chain/names.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
 import { union } from "../inherit.ts";
 import {
   type Checkpoint,

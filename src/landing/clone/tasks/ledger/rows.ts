@@ -1,8 +1,8 @@
 /** What the derivation of tasks needs from a ticket and from a result.  */
-import type { Oid } from "../../../git/types.ts";
-import type { ResultEntry, TicketEntry } from "../../chain/chain-entry.ts";
-import type { Ticket } from "../../chain/message-schemas.ts";
-import { REASONS } from "../../chain/reasons.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { ResultEntry, TicketEntry } from "../../../queue/chain/chain-entry.ts";
+import type { Ticket } from "../../../queue/chain/message-schemas.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
 
 const MAX_TEXT = 200;
 

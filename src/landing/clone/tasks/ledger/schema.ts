@@ -1,6 +1,6 @@
 /** The document that says what has become of a task. document.ts makes it. */
 import * as z from "zod/mini";
-import { count, oid } from "../../chain/message-schemas.ts";
+import { count, oid } from "../../../queue/chain/message-schemas.ts";
 import { NEEDS } from "./derive.ts";
 import { TASK_STATES } from "./states.ts";
 

@@ -1,5 +1,5 @@
 /** The one word by which text and a task's document call each state. */
-import { REASONS, WITHDRAWAL } from "../../chain/reasons.ts";
+import { REASONS, WITHDRAWAL } from "../../../queue/chain/reasons.ts";
 
 export const TASK_STATES = [
   "queued",

@@ -1,7 +1,7 @@
 /** Makes the next checkpoint from the last one and the entries since. */
-import { isAgentqError } from "../../../errors.ts";
-import { groupBy } from "../../../platform/group-by.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { groupBy } from "../../../../platform/group-by.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
 import { ledgerFile } from "./cache.ts";
 import { type Checkpoint, LABELS, pushCheckpoint, UnusableCheckpoint } from "./checkpoint.ts";
 import { isUnfinished, newestTicket, type SharedTask } from "./derive.ts";

@@ -1,5 +1,5 @@
 /** What the next step after a refusal depends on. All of it is plain data. */
-import type { Flags } from "../../../advice/command.ts";
+import type { Flags } from "../../../../advice/command.ts";
 import type { Need } from "../ledger/derive.ts";
 import type { Task } from "../task.ts";
 

@@ -2,10 +2,10 @@
  * The next step after a refusal, for every command that reports one. It does no I/O. The first row that applies wins.
  * Rows for the task's own clone come before those for any clone, because its records know the stack and the worktree.
  */
-import { spell } from "../../../advice/spell.ts";
-import { isMergeRefusal, needsSync, REASONS } from "../../chain/reasons.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { OFFER_INSTALL } from "../../checks/rules-advice.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { isMergeRefusal, needsSync, REASONS } from "../../../queue/chain/reasons.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { OFFER_INSTALL } from "../../../settings/rules-advice.ts";
 import { alternativesIn, isBlockedBy } from "../alternatives.ts";
 import { describeTask, labelOf, shownNumber, wordsFor } from "../naming.ts";
 import { awaitsApproval, isCalledOff, isOpen, isVetoed, type Task, taskState } from "../task.ts";

@@ -1,24 +1,28 @@
 /** The commits that only the user may drop, and the answer that `sync --set-aside` gives. */
-import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { type CommitReader, isAncestor } from "../../../git/history/history.ts";
-import { parseIdentity } from "../../../git/objects/identity.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { pathText } from "../../../merge/state.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { type CommitReader, isAncestor } from "../../../../git/history/history.ts";
+import { parseIdentity } from "../../../../git/objects/identity.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { pathText } from "../../../../merge/state.ts";
 import {
   changedPaths,
   emailOf,
   parentsOf,
   type Summary,
   summaryOf,
-} from "../../integrate/provenance/commits.ts";
-import { describeCommits, FOREIGN } from "../../integrate/provenance/objection.ts";
-import { splitParts } from "../../integrate/provenance/parts.ts";
-import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import { survivorOf } from "../../integrate/provenance/reverts.ts";
-import { asksFirst, type Classified, type Provenance } from "../../integrate/provenance/survey.ts";
+} from "../../../lander/integrate/provenance/commits.ts";
+import { describeCommits, FOREIGN } from "../../../lander/integrate/provenance/objection.ts";
+import { splitParts } from "../../../lander/integrate/provenance/parts.ts";
+import { cloneHistory } from "../../../lander/integrate/provenance/reflog.ts";
+import { survivorOf } from "../../../lander/integrate/provenance/reverts.ts";
+import {
+  asksFirst,
+  type Classified,
+  type Provenance,
+} from "../../../lander/integrate/provenance/survey.ts";
 import { identityLine } from "../identity.ts";
 import { BACKUP_REFS } from "./rebuild.ts";
 

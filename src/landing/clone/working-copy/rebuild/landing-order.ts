@@ -2,16 +2,16 @@
  * Merges a task with a ticket ahead so that new sections, rows and items have the order in which they will land.
  * In any other order, the lander would take them for moved, and refuse the resolution.
  */
-import { isAncestor } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import type { Overlay } from "../../../merge/overlay.ts";
-import type { MergeOptions, MergeResult } from "../../../merge/types.ts";
-import type { TicketEntry } from "../../chain/chain.ts";
-import type { After } from "../../chain/message-schemas.ts";
-import { byNameLike, byNameOnto } from "../../integrate/by-name.ts";
-import { mergeOptionsAt, summaryOf } from "../../integrate/provenance/commits.ts";
-import { scratchCommit } from "../../integrate/provenance/replay.ts";
+import { isAncestor } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import type { Overlay } from "../../../../merge/overlay.ts";
+import type { MergeOptions, MergeResult } from "../../../../merge/types.ts";
+import type { TicketEntry } from "../../../queue/chain/chain.ts";
+import type { After } from "../../../queue/chain/message-schemas.ts";
+import { byNameLike, byNameOnto } from "../../../lander/integrate/by-name.ts";
+import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { scratchCommit } from "../../../lander/integrate/provenance/replay.ts";
 
 interface EarlyMerge {
   readonly ours: Oid;

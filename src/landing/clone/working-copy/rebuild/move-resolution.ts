@@ -1,14 +1,14 @@
 /** Makes the resolution of a conflict with a ticket ahead again, for a task that was replayed. No ref or file changes. */
-import type { CommitReader } from "../../../git/history/history.ts";
-import { asBuffer } from "../../../git/objects/oid.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { type Overlay, overlay } from "../../../merge/overlay.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import type { MergeResult } from "../../../merge/types.ts";
-import { byNameLike } from "../../integrate/by-name.ts";
-import { mergeOptionsAt, summaryOf } from "../../integrate/provenance/commits.ts";
+import type { CommitReader } from "../../../../git/history/history.ts";
+import { asBuffer } from "../../../../git/objects/oid.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { type Overlay, overlay } from "../../../../merge/overlay.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import type { MergeResult } from "../../../../merge/types.ts";
+import { byNameLike } from "../../../lander/integrate/by-name.ts";
+import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
 import { mergeInLandingOrder } from "./landing-order.ts";
 import { commitLike, type Restacking } from "./restack.ts";
 

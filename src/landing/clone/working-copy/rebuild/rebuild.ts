@@ -2,22 +2,22 @@
  * Rebuilds a clone's own commits on the branch, without the commits that were removed from it or have already landed.
  * A ref keeps the old HEAD. After a conflict, HEAD stays where it is: see conflict.ts.
  */
-import type { CommitReader } from "../../../git/history/history.ts";
-import { expandTree } from "../../../git/index/tree-leaves.ts";
-import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
-import { storeTree } from "../../../git/objects/tree-store.ts";
-import { updateRef } from "../../../git/refs/ref-update.ts";
-import { readReflog } from "../../../git/refs/reflog.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { repositoryMergeOptions } from "../../../merge/repository-options.ts";
-import { pathText } from "../../../merge/state.ts";
-import { byNameAt } from "../../integrate/by-name.ts";
-import { parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
-import { headersFor } from "../../integrate/provenance/headers.ts";
-import { describeCommits, FOREIGN } from "../../integrate/provenance/objection.ts";
-import { type Replay, replay, type Step } from "../../integrate/provenance/replay.ts";
-import type { Classified, Provenance } from "../../integrate/provenance/survey.ts";
+import type { CommitReader } from "../../../../git/history/history.ts";
+import { expandTree } from "../../../../git/index/tree-leaves.ts";
+import { parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
+import { storeTree } from "../../../../git/objects/tree-store.ts";
+import { updateRef } from "../../../../git/refs/ref-update.ts";
+import { readReflog } from "../../../../git/refs/reflog.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
+import { pathText } from "../../../../merge/state.ts";
+import { byNameAt } from "../../../lander/integrate/by-name.ts";
+import { parentsOf, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { headersFor } from "../../../lander/integrate/provenance/headers.ts";
+import { describeCommits, FOREIGN } from "../../../lander/integrate/provenance/objection.ts";
+import { type Replay, replay, type Step } from "../../../lander/integrate/provenance/replay.ts";
+import type { Classified, Provenance } from "../../../lander/integrate/provenance/survey.ts";
 import { applyMerge } from "../apply-merge.ts";
 import { identityLine, signIfConfigured } from "../identity.ts";
 import { noteUnignored, watchIgnored } from "../left-out.ts";

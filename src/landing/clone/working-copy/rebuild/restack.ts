@@ -1,17 +1,25 @@
 /** Makes the commits that move a task, or its repair, to another place in a stack. No ref or file changes. */
-import { isAncestor, mergeBases } from "../../../git/history/history.ts";
-import { serializeCommit } from "../../../git/objects/commit.ts";
-import { storeTree } from "../../../git/objects/tree-store.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import type { Overlay } from "../../../merge/overlay.ts";
-import { mergeOptionsAt, parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
-import { newCommits } from "../../integrate/provenance/landed.ts";
-import { splitParts } from "../../integrate/provenance/parts.ts";
-import { type Replay, replay, type ReplayOptions } from "../../integrate/provenance/replay.ts";
-import type { Classified } from "../../integrate/provenance/survey.ts";
+import { isAncestor, mergeBases } from "../../../../git/history/history.ts";
+import { serializeCommit } from "../../../../git/objects/commit.ts";
+import { storeTree } from "../../../../git/objects/tree-store.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import type { Overlay } from "../../../../merge/overlay.ts";
+import {
+  mergeOptionsAt,
+  parentsOf,
+  summaryOf,
+} from "../../../lander/integrate/provenance/commits.ts";
+import { newCommits } from "../../../lander/integrate/provenance/landed.ts";
+import { splitParts } from "../../../lander/integrate/provenance/parts.ts";
+import {
+  type Replay,
+  replay,
+  type ReplayOptions,
+} from "../../../lander/integrate/provenance/replay.ts";
+import type { Classified } from "../../../lander/integrate/provenance/survey.ts";
 import { rewritesOf, taskHistory } from "../../tasks/change.ts";
 import { holds } from "../../tasks/holdings.ts";
 import type { Task } from "../../tasks/task.ts";

@@ -3,11 +3,11 @@
  * parent is the old HEAD, whose tree has the uncommitted changes, and whose message says where it belongs.
  */
 import * as z from "zod/mini";
-import { AgentqError } from "../../../errors.ts";
-import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
-import { updateRef } from "../../../git/refs/ref-update.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
+import { AgentqError } from "../../../../errors.ts";
+import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import { updateRef } from "../../../../git/refs/ref-update.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { positionSchema } from "../../tasks/position.ts";
 import { withLiveWorktree, withWorktreeId } from "../../tasks/worktree-id.ts";
 import { BACKUP_REFS } from "../rebuild/rebuild.ts";

@@ -2,12 +2,12 @@
  * The branch to land on belongs to a line of commits, not to the worktree. Work for another branch than the usual one
  * gets a detached HEAD. So `git checkout main` ends it, and a local `main` never holds a release.
  */
-import { isAncestor, mergeBases } from "../../../git/history/history.ts";
-import { isOid } from "../../../git/objects/oid.ts";
-import { readReflog } from "../../../git/refs/reflog.ts";
-import { readHead, type Repository } from "../../../git/repository/repository.ts";
-import { userWorktrees } from "../../../git/repository/user-worktrees.ts";
-import type { Oid } from "../../../git/types.ts";
+import { isAncestor, mergeBases } from "../../../../git/history/history.ts";
+import { isOid } from "../../../../git/objects/oid.ts";
+import { readReflog } from "../../../../git/refs/reflog.ts";
+import { readHead, type Repository } from "../../../../git/repository/repository.ts";
+import { userWorktrees } from "../../../../git/repository/user-worktrees.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { trackingRefOf } from "../tracking.ts";
 import { type Line, readNotes, type WorktreeNotes } from "./notes.ts";
 

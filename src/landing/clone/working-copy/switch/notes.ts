@@ -2,10 +2,10 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { AgentqError } from "../../../errors.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { errnoOf, ioError, replaceFileDurable } from "../../../platform/fs/durable.ts";
-import { afterSchema, oid } from "../../chain/message-schemas.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { errnoOf, ioError, replaceFileDurable } from "../../../../platform/fs/durable.ts";
+import { afterSchema, oid } from "../../../queue/chain/message-schemas.ts";
 import { positionSchema } from "../../tasks/position.ts";
 
 /** A line of commits and the branch that it is meant for. */

@@ -6,8 +6,8 @@
  *     `expected` ──────────────────┼─▶ without disabled workflows and `notExpected` ─▶ verdict.ts
  *     other services' files ───────┘
  */
-import { type BranchConfig, CONFIG_FILE } from "../../checks/branch-config.ts";
-import { isEnabled } from "../../checks/requires.ts";
+import { type BranchConfig, CONFIG_FILE } from "../../../settings/branch-config.ts";
+import { isEnabled } from "../../../settings/requires.ts";
 import { PIPELINE, PIPELINE_FILE } from "../gitlab-ci.ts";
 import { type HostKind, type JobReport, LANDER_WORKFLOW } from "../host.ts";
 import { isCi, matchesGlob } from "../verdict.ts";

@@ -1,15 +1,15 @@
 /** Reads what a staged commit's files say about its CI. */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { isFileMode, isTreeMode } from "../../../git/objects/tree.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
-import { formatOf } from "../../../git/objects/object-format.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import { decodeSavedText } from "../../../platform/text.ts";
-import { type BranchConfig, readBranchConfig } from "../../checks/branch-config.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { isFileMode, isTreeMode } from "../../../../git/objects/tree.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { formatOf } from "../../../../git/objects/object-format.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import { decodeSavedText } from "../../../../platform/text.ts";
+import { type BranchConfig, readBranchConfig } from "../../../settings/branch-config.ts";
 import type { HostKind } from "../host.ts";
 import { parseWorkflow, type Workflow } from "./workflows.ts";
-import { pathText } from "../../../merge/state.ts";
+import { pathText } from "../../../../merge/state.ts";
 
 /** A host reads only the first of its folders that exists. Gitea reads subfolders too. */
 const WORKFLOW_FOLDERS: Readonly<Record<HostKind, readonly string[]>> = {

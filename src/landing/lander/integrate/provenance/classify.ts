@@ -9,7 +9,7 @@
  * A resemblance may stop a ticket, but only a recorded fact lets `sync` drop or rewrite a commit. Equal patches alone
  * never make a copy, because a change may be made again after a revert.
  */
-import type { Oid } from "../../../git/types.ts";
+import type { Oid } from "../../../../git/types.ts";
 
 export type Kind =
   /** The ticket adds it. */

@@ -1,17 +1,17 @@
 /** Reads what a rebase keeps of a commit, and compares the changes of commits. */
-import { commitInfo, type CommitReader } from "../../../git/history/history.ts";
-import { createBoundedCache } from "../../../git/objects/bounded-cache.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { identitySeconds, parseIdentity } from "../../../git/objects/identity.ts";
-import { attributeLookup } from "../../../git/paths/attributes.ts";
-import type { Oid } from "../../../git/types.ts";
-import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
-import { formatOf } from "../../../git/objects/object-format.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import type { MergeOptions } from "../../../merge/types.ts";
+import { commitInfo, type CommitReader } from "../../../../git/history/history.ts";
+import { createBoundedCache } from "../../../../git/objects/bounded-cache.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { identitySeconds, parseIdentity } from "../../../../git/objects/identity.ts";
+import { attributeLookup } from "../../../../git/paths/attributes.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { treeFiles } from "../../../../git/worktree/work-tree-settings.ts";
+import { formatOf } from "../../../../git/objects/object-format.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import type { MergeOptions } from "../../../../merge/types.ts";
 import { byNameAt } from "../by-name.ts";
-import { hash } from "../../../platform/hash.ts";
-import { listedPaths } from "../../../merge/listed-paths.ts";
+import { hash } from "../../../../platform/hash.ts";
+import { listedPaths } from "../../../../merge/listed-paths.ts";
 import { claimedCandidate } from "../merge-commit.ts";
 import { authored } from "../messages.ts";
 

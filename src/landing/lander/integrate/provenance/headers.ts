@@ -5,9 +5,9 @@
  *   agentq-sources TREE COMMIT…        it has the changes of these commits, oldest first
  *   agentq-conflict BASE OURS THEIRS   it resolves the conflict between these trees, which only its clone has
  */
-import { type ExtraHeader, parseCommit } from "../../../git/objects/commit.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
-import { isOid } from "../../../git/objects/oid.ts";
+import { type ExtraHeader, parseCommit } from "../../../../git/objects/commit.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { isOid } from "../../../../git/objects/oid.ts";
 
 const SOURCES = "agentq-sources";
 const CONFLICT = "agentq-conflict";

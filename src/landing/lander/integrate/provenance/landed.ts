@@ -12,17 +12,17 @@
  * The merge base of D and the branch is then C, and only D is new. A cherry-pick or an amend keeps the
  * trailers too, so they need confirmation: from the `done` chain or, on an origin without it, from L's files.
  */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import {
   commitInfo,
   type CommitReader,
   commitsBetween,
   isAncestor,
-} from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { overlay } from "../../../merge/overlay.ts";
-import type { WorkingObjects } from "../../storage/working-objects.ts";
+} from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { overlay } from "../../../../merge/overlay.ts";
+import type { WorkingObjects } from "../../../queue/objects/working-objects.ts";
 import type { Landings } from "../types.ts";
 import { hasCommit, mayInclude, mergeOptionsAt, parentsOf, summaryOf } from "./commits.ts";
 

@@ -1,8 +1,8 @@
 /** Says why a candidate must not land as it is. `submit` and the lander refuse with the same words. */
-import type { CommitReader } from "../../../git/history/history.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { overlay } from "../../../merge/overlay.ts";
-import { REASONS } from "../../chain/reasons.ts";
+import type { CommitReader } from "../../../../git/history/history.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { overlay } from "../../../../merge/overlay.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
 import { type Kind, verdictOn } from "./classify.ts";
 import { mergeOptionsAt } from "./commits.ts";
 import { withRewrites } from "./landed.ts";

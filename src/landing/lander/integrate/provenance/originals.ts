@@ -4,9 +4,9 @@ import {
   type CommitReader,
   commitsBetween,
   isAncestor,
-} from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { groupBy } from "../../../platform/group-by.ts";
+} from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { groupBy } from "../../../../platform/group-by.ts";
 import {
   changedPaths,
   fingerprint,

@@ -1,12 +1,12 @@
 /** Reads the reflogs that tell what was done in the clone's other worktrees, including those that were removed. */
 import { readdirSync } from "node:fs";
-import { isAgentqError } from "../../../errors.ts";
-import { commitInfo, type CommitReader } from "../../../git/history/history.ts";
-import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
-import type { RefDirectories } from "../../../git/refs/refs.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { errnoOf } from "../../../platform/fs/durable.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { commitInfo, type CommitReader } from "../../../../git/history/history.ts";
+import { readReflog, type ReflogEntry } from "../../../../git/refs/reflog.ts";
+import type { RefDirectories } from "../../../../git/refs/refs.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { errnoOf } from "../../../../platform/fs/durable.ts";
 import { hasCommit } from "./commits.ts";
 import { MAX_ENTRIES } from "./reflog.ts";
 

@@ -1,15 +1,15 @@
 /** Finds the part of one commit that is its author's own work. */
-import { asBuffer } from "../../../git/objects/oid.ts";
-import { isFileMode } from "../../../git/objects/tree.ts";
-import type { Oid } from "../../../git/types.ts";
-import type { Version } from "../../../merge/entry.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { mergeTrees, type TreeMerge } from "../../../merge/merge-trees.ts";
-import type { Overlay } from "../../../merge/overlay.ts";
-import { changesOnlyConflicts } from "../../../merge/resolved-text.ts";
-import { mergeTexts } from "../../../merge/text/merge3.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import type { ConflictResolver, MergeOptions } from "../../../merge/types.ts";
+import { asBuffer } from "../../../../git/objects/oid.ts";
+import { isFileMode } from "../../../../git/objects/tree.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { Version } from "../../../../merge/entry.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { mergeTrees, type TreeMerge } from "../../../../merge/merge-trees.ts";
+import type { Overlay } from "../../../../merge/overlay.ts";
+import { changesOnlyConflicts } from "../../../../merge/resolved-text.ts";
+import { mergeTexts } from "../../../../merge/text/merge3.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import type { ConflictResolver, MergeOptions } from "../../../../merge/types.ts";
 import { changedPaths, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import type { Amend } from "./originals.ts";
 import type { Classified } from "./survey.ts";

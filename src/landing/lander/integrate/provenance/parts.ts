@@ -1,6 +1,6 @@
 /** Finds the commits that a rebuild made into one, so that each can still be recognized and set aside. */
-import type { CommitReader } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
+import type { CommitReader } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { hasCommit, parentsOf } from "./commits.ts";
 import { recordedIn } from "./headers.ts";
 

@@ -1,11 +1,11 @@
 /** What the queue knows about a candidate's commits. Each part is read only when it is needed. */
-import { numberOf } from "../../chain/chain.ts";
-import { hasResult, landingsOf } from "../../chain/early.ts";
-import { isBehindGap } from "../../chain/messages.ts";
-import { ticketsFrom } from "../../chain/read-ahead.ts";
-import { readRemoved } from "../../chain/removed.ts";
-import type { Queue, Snapshot } from "../../chain/snapshot.ts";
-import { readControl } from "../../lease/control.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { hasResult, landingsOf } from "../../../queue/chain/early.ts";
+import { isBehindGap } from "../../../queue/chain/messages.ts";
+import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
+import { readRemoved } from "../../../queue/chain/removed.ts";
+import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
+import { readControl } from "../../../queue/lease/control.ts";
 import type { Landings, WaitingTicket } from "../types.ts";
 
 /** The landings and the removed commits of a snapshot. */

@@ -4,12 +4,12 @@ import {
   commitsBetween,
   isAncestor,
   mergeBases,
-} from "../../../git/history/history.ts";
-import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import type { Rebase, RebaseStep } from "../../../merge/gate/rebases.ts";
-import { groupBy } from "../../../platform/group-by.ts";
+} from "../../../../git/history/history.ts";
+import { readReflog, type ReflogEntry } from "../../../../git/refs/reflog.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { Rebase, RebaseStep } from "../../../../merge/gate/rebases.ts";
+import { groupBy } from "../../../../platform/group-by.ts";
 import { changedPaths, hasCommit, parentsOf, summaryOf } from "./commits.ts";
 import { recordedIn } from "./headers.ts";
 import { newCommits } from "./landed.ts";

@@ -2,11 +2,11 @@
  * Decides which commits that follow a `git reset` count as amends. The reflog does not say whether a reset kept the
  * changes, so the new commit must have all the changes of the commits that it is said to amend.
  */
-import type { CommitReader } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { overlay } from "../../../merge/overlay.ts";
-import type { MergeOptions } from "../../../merge/types.ts";
+import type { CommitReader } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { overlay } from "../../../../merge/overlay.ts";
+import type { MergeOptions } from "../../../../merge/types.ts";
 import { parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import { newCommits } from "./landed.ts";
 import { replacesOneCommit, type Rewrite } from "./reflog.ts";

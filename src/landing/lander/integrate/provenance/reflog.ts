@@ -4,11 +4,11 @@ import {
   type CommitReader,
   commitsBetween,
   isAncestor,
-} from "../../../git/history/history.ts";
-import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
-import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
+} from "../../../../git/history/history.ts";
+import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import { readReflog, type ReflogEntry } from "../../../../git/refs/reflog.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 
 /** Only the newest entries of HEAD's reflog are examined. */
 export const MAX_ENTRIES = 500;

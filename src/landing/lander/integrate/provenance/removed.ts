@@ -1,7 +1,7 @@
 /** Lists what a force-push took off the branch, for the record in chain/removed.ts. */
-import { isAncestor } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import type { Removed } from "../../chain/removed.ts";
+import { isAncestor } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { Removed } from "../../../queue/chain/removed.ts";
 import type { Landings } from "../types.ts";
 import { marksOf } from "./commits.ts";
 import {

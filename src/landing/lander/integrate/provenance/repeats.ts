@@ -1,10 +1,10 @@
 /** Recognizes a refused commit that was made again without a trace in the reflog. */
-import { mergeBases } from "../../../git/history/history.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
-import { isFileMode } from "../../../git/objects/tree.ts";
-import type { Repository } from "../../../git/repository/repository.ts";
-import type { Oid } from "../../../git/types.ts";
-import { listedPaths } from "../../../merge/listed-paths.ts";
+import { mergeBases } from "../../../../git/history/history.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import { isFileMode } from "../../../../git/objects/tree.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { listedPaths } from "../../../../merge/listed-paths.ts";
 
 const MAX_FILES = 200;
 const MAX_FILE_BYTES = 2 ** 20;
@@ -22,8 +22,8 @@ export async function repeatsChanges(
   upstream: Oid,
   below: Oid | null = null,
 ): Promise<boolean> {
-  const { openFiles } = await import("../../../merge/gate/files.ts");
-  const { overlay } = await import("../../../merge/overlay.ts");
+  const { openFiles } = await import("../../../../merge/gate/files.ts");
+  const { overlay } = await import("../../../../merge/overlay.ts");
   const { trees } = openFiles(overlay(objects));
   const treeOf = (oid: Oid) => parseCommit(objects.read(oid).data, oid).tree;
   const linesOf = (tree: Oid, path: string): Set<string> => {

@@ -8,14 +8,14 @@
  * Commits are picked one by one. One that has a conflict is applied together with the following ones, up to the merge
  * that resolved it. Without such a merge that is all the rest, so that the conflicts come in one round.
  */
-import { commitInfo, type CommitReader, isAncestor } from "../../../git/history/history.ts";
-import { serializeCommit } from "../../../git/objects/commit.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { type Overlay, overlay } from "../../../merge/overlay.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import type { MergeOptions } from "../../../merge/types.ts";
+import { commitInfo, type CommitReader, isAncestor } from "../../../../git/history/history.ts";
+import { serializeCommit } from "../../../../git/objects/commit.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { type Overlay, overlay } from "../../../../merge/overlay.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import type { MergeOptions } from "../../../../merge/types.ts";
 import { changedPaths, mergeOptionsAt, parentsOf, summaryOf } from "./commits.ts";
 import { withRewrites } from "./landed.ts";
 import { beforeEdits, followedBy, ownChanges, unchanged } from "./own-changes.ts";

@@ -1,9 +1,9 @@
 /** Finds the commit that reverted a landing. It reads only the branch, so it also knows the reverts of `git revert`. */
-import { type CommitReader, commitsBetween, isAncestor } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { OID_PATTERN } from "../../../git/objects/object-format.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { overlay } from "../../../merge/overlay.ts";
+import { type CommitReader, commitsBetween, isAncestor } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { OID_PATTERN } from "../../../../git/objects/object-format.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { overlay } from "../../../../merge/overlay.ts";
 import { forRevert } from "../revert-merge.ts";
 import { fingerprint, mergeOptionsAt, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 

@@ -2,12 +2,12 @@
  * Finds the rebased branch that a commit was copied from. Git does not record the source of `git merge --squash` or of a
  * cherry-pick, so this compares the changes. The answer may make the gate ask, and must decide nothing else.
  */
-import { isAgentqError } from "../../../errors.ts";
-import { type CommitReader, isAncestor, mergeBases } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import { overlay } from "../../../merge/overlay.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { type CommitReader, isAncestor, mergeBases } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import { overlay } from "../../../../merge/overlay.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
 import { changedPaths, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import { newCommits } from "./landed.ts";
 import { newest, type Reflog } from "./other-reflogs.ts";

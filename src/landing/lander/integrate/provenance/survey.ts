@@ -1,12 +1,12 @@
 /** Answers "what does this candidate add?": gathers the facts about its commits, and classifies them. */
-import { isAgentqError } from "../../../errors.ts";
-import { type CommitReader, commitsBetween, isAncestor } from "../../../git/history/history.ts";
-import { parseIdentity } from "../../../git/objects/identity.ts";
-import type { Oid } from "../../../git/types.ts";
-import { overlay } from "../../../merge/overlay.ts";
-import { NOTHING_REMOVED } from "../../chain/removed.ts";
-import { branchConfigAt } from "../../checks/branch-config.ts";
-import { type Feature, isEnabled } from "../../checks/requires.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { type CommitReader, commitsBetween, isAncestor } from "../../../../git/history/history.ts";
+import { parseIdentity } from "../../../../git/objects/identity.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { overlay } from "../../../../merge/overlay.ts";
+import { NOTHING_REMOVED } from "../../../queue/chain/removed.ts";
+import { branchConfigAt } from "../../../settings/branch-config.ts";
+import { type Feature, isEnabled } from "../../../settings/requires.ts";
 import type { Landings } from "../types.ts";
 import { type Classification, classify, type Facts, type Original } from "./classify.ts";
 import {

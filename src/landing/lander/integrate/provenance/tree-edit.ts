@@ -5,13 +5,13 @@ import {
   MODE,
   parseTree,
   serializeTree,
-} from "../../../git/objects/tree.ts";
-import type { Oid } from "../../../git/types.ts";
-import { formatOf, isEmptyTree } from "../../../git/objects/object-format.ts";
-import { NOTHING, type Version } from "../../../merge/entry.ts";
-import type { Overlay } from "../../../merge/overlay.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
-import type { ConflictStage } from "../../../merge/types.ts";
+} from "../../../../git/objects/tree.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { formatOf, isEmptyTree } from "../../../../git/objects/object-format.ts";
+import { NOTHING, type Version } from "../../../../merge/entry.ts";
+import type { Overlay } from "../../../../merge/overlay.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
+import type { ConflictStage } from "../../../../merge/types.ts";
 
 /** `tree` with what `source` has at each of `paths`. */
 export function withPathsOf(

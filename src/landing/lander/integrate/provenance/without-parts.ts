@@ -1,14 +1,14 @@
 /** Takes some of the commits that a rebuild combined out of the result, and keeps every other edit in it. */
-import { isAncestor } from "../../../git/history/history.ts";
-import type { Oid } from "../../../git/types.ts";
-import type { Version } from "../../../merge/entry.ts";
-import { type Files, openFiles } from "../../../merge/gate/files.ts";
-import { mergeTrees } from "../../../merge/merge-trees.ts";
-import type { Overlay } from "../../../merge/overlay.ts";
-import { diffLines } from "../../../merge/text/diff.ts";
-import { classifyLines, splitLines } from "../../../merge/text/lines.ts";
-import { mergeTexts } from "../../../merge/text/merge3.ts";
-import type { ConflictResolver, MergeOptions } from "../../../merge/types.ts";
+import { isAncestor } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { Version } from "../../../../merge/entry.ts";
+import { type Files, openFiles } from "../../../../merge/gate/files.ts";
+import { mergeTrees } from "../../../../merge/merge-trees.ts";
+import type { Overlay } from "../../../../merge/overlay.ts";
+import { diffLines } from "../../../../merge/text/diff.ts";
+import { classifyLines, splitLines } from "../../../../merge/text/lines.ts";
+import { mergeTexts } from "../../../../merge/text/merge3.ts";
+import type { ConflictResolver, MergeOptions } from "../../../../merge/types.ts";
 import { changedPaths, summaryOf, treeBefore } from "./commits.ts";
 import type { Classified } from "./survey.ts";
 import { withPathsOf, withStage } from "./tree-edit.ts";

@@ -1,13 +1,13 @@
 /** Git does not know that a squash has a candidate's commits. Its merge of the two can restore or lose changes. */
-import { type CommitReader, mergeBases } from "../../../git/history/history.ts";
-import { asBuffer } from "../../../git/objects/oid.ts";
-import type { Oid } from "../../../git/types.ts";
-import { isRegular } from "../../../merge/entry.ts";
-import { mergeCommits } from "../../../merge/merge-commits.ts";
-import { mergeTrees, type TreeMerge } from "../../../merge/merge-trees.ts";
-import { type Overlay, overlay } from "../../../merge/overlay.ts";
-import { splitLines } from "../../../merge/text/lines.ts";
-import { treePaths } from "../../../merge/tree-paths.ts";
+import { type CommitReader, mergeBases } from "../../../../git/history/history.ts";
+import { asBuffer } from "../../../../git/objects/oid.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { isRegular } from "../../../../merge/entry.ts";
+import { mergeCommits } from "../../../../merge/merge-commits.ts";
+import { mergeTrees, type TreeMerge } from "../../../../merge/merge-trees.ts";
+import { type Overlay, overlay } from "../../../../merge/overlay.ts";
+import { splitLines } from "../../../../merge/text/lines.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
 import { mergeOptionsAt, parentsOf, summaryOf } from "./commits.ts";
 import { withPathsOf } from "./tree-edit.ts";
 

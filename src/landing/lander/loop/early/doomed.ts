@@ -5,12 +5,12 @@
  *     tip ── the waiting tickets that it stands on ─ ticket     nobody else's unchecked work is the cause
  *     tip ── all tickets ahead ───────────────────── ticket     no revert or new setting is about to save it
  */
-import { numberOf, type TicketEntry } from "../../chain/chain.ts";
-import { hasResult } from "../../chain/early.ts";
-import { REASONS } from "../../chain/reasons.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
-import type { BranchConfig } from "../../checks/branch-config.ts";
-import type { Control } from "../../lease/control.ts";
+import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { hasResult } from "../../../queue/chain/early.ts";
+import { REASONS } from "../../../queue/chain/reasons.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
+import type { BranchConfig } from "../../../settings/branch-config.ts";
+import type { Control } from "../../../queue/lease/control.ts";
 import { type Assembler, createAssembler } from "../../train/assembler.ts";
 import type { Place } from "../../train/train.ts";
 import type { Refusal } from "../../workspace/workspace.ts";

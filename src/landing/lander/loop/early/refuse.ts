@@ -2,17 +2,17 @@
  * Gives doomed tickets their results before their turn. That moves no branch, so it needs no lease. Like a
  * cancellation, the push adds a lock entry, which fails any publication that was decided without it.
  */
-import { isAgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
-import { throwIfAborted } from "../../../platform/clock.ts";
-import { numberOf } from "../../chain/chain.ts";
-import { hasResult, newestResult } from "../../chain/early.ts";
-import { pushOnce } from "../../chain/push.ts";
-import { lockLost, type Snapshot } from "../../chain/snapshot.ts";
-import { isEnabled } from "../../checks/requires.ts";
-import { isRewound, lastLanded, unfinishedPublication } from "../../lease/branch-state.ts";
-import { lockCommit, readControl } from "../../lease/control.ts";
-import { holderOf } from "../../lease/held-lock.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { throwIfAborted } from "../../../../platform/clock.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import { hasResult, newestResult } from "../../../queue/chain/early.ts";
+import { pushOnce } from "../../../queue/chain/push.ts";
+import { lockLost, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { isRewound, lastLanded, unfinishedPublication } from "../../../queue/lease/branch-state.ts";
+import { lockCommit, readControl } from "../../../queue/lease/control.ts";
+import { holderOf } from "../../../queue/lease/held-lock.ts";
 import { type Doomed, findDoomed, type QueueState } from "./doomed.ts";
 import { entriesOf, messagesOf } from "../entries.ts";
 import type { Evaluated } from "../result.ts";

@@ -1,9 +1,9 @@
 /** Lists the finished runs that a result records besides the one that decided it. `stats` and `report` read them. */
-import { isAgentqError } from "../../../errors.ts";
-import { numberOf } from "../../chain/chain.ts";
-import type { PastRun } from "../../chain/message-schemas.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
-import { isEnabled, type Requirement } from "../../checks/requires.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
+import type { PastRun } from "../../../queue/chain/message-schemas.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
+import { isEnabled, type Requirement } from "../../../settings/requires.ts";
 import { type Fact, hasPassed, isRunning } from "../../train/facts.ts";
 import { lengthOf } from "../../train/probes.ts";
 import { isEarlyProbe } from "../../train/run-kind.ts";

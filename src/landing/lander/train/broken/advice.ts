@@ -1,7 +1,7 @@
 /** Tells the submitter of a ticket that a broken branch refused what to do: repair it, or carry on. */
-import { spell } from "../../../advice/spell.ts";
-import type { Breakage } from "../../chain/message-schemas.ts";
-import { taskOrTicketName } from "../../chain/task-names.ts";
+import { spell } from "../../../../advice/spell.ts";
+import type { Breakage } from "../../../queue/chain/message-schemas.ts";
+import { taskOrTicketName } from "../../../queue/chain/task-names.ts";
 
 export interface BrokenAdvice {
   readonly broken: Breakage & { advice: string[] };

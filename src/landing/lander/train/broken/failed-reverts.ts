@@ -1,9 +1,9 @@
 /** Each record of a broken branch repeats the commits whose revert did not help, so that none is offered again. */
-import type { Oid } from "../../../git/types.ts";
-import type { ChainReader } from "../../chain/chain.ts";
-import { resultsInTime } from "../../chain/landings.ts";
-import type { Breakage } from "../../chain/message-schemas.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { ChainReader } from "../../../queue/chain/chain.ts";
+import { resultsInTime } from "../../../queue/chain/landings.ts";
+import type { Breakage } from "../../../queue/chain/message-schemas.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
 import { MAX_RESULTS } from "../past-results.ts";
 
 /** Those of the check's newest record, which may be about an earlier tip. */

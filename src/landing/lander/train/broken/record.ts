@@ -2,8 +2,8 @@
  * Writes what a refusal records about a broken branch. One agent is asked to repair it. The others get a time
  * each, at which they are asked in turn.
  */
-import { numberOf, type TicketEntry } from "../../chain/chain.ts";
-import type { Breakage } from "../../chain/message-schemas.ts";
+import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
+import type { Breakage } from "../../../queue/chain/message-schemas.ts";
 import { controlsOn } from "../controls.ts";
 import { type Fact, hasFailed, siteOf } from "../facts.ts";
 import { historyOf } from "../past-results.ts";

@@ -1,15 +1,15 @@
 /** Finds the commits that may have broken a check: those that bypassed the queue since its last pass. */
 import { Buffer } from "node:buffer";
-import { isAgentqError } from "../../../errors.ts";
-import { commitsBetween, isAncestor } from "../../../git/history/history.ts";
-import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
-import type { ObjectReader, Oid } from "../../../git/types.ts";
-import { groupBy } from "../../../platform/group-by.ts";
-import type { ChainReader } from "../../chain/chain.ts";
-import { resultsInTime } from "../../chain/landings.ts";
-import type { Breakage, Result } from "../../chain/message-schemas.ts";
-import type { Snapshot } from "../../chain/snapshot.ts";
-import type { Check } from "../../runs/types.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { commitsBetween, isAncestor } from "../../../../git/history/history.ts";
+import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { groupBy } from "../../../../platform/group-by.ts";
+import type { ChainReader } from "../../../queue/chain/chain.ts";
+import { resultsInTime } from "../../../queue/chain/landings.ts";
+import type { Breakage, Result } from "../../../queue/chain/message-schemas.ts";
+import type { Snapshot } from "../../../queue/chain/snapshot.ts";
+import type { Check } from "../../../checks/runs/types.ts";
 import type { Workspace } from "../../workspace/workspace.ts";
 import { type Fact, siteOf } from "../facts.ts";
 import { hasLandedWith, MAX_RESULTS } from "../past-results.ts";

@@ -1,12 +1,12 @@
 /** Finds the tasks that have changed the files or names of a failing log under a ticket. It decides nothing about blame. */
-import { isAgentqError } from "../../../errors.ts";
-import { isZeroOid } from "../../../git/objects/object-format.ts";
-import type { Oid } from "../../../git/types.ts";
-import { resultsInTime } from "../../chain/landings.ts";
-import type { Ticket } from "../../chain/messages.ts";
-import { taskNumberOf } from "../../chain/task-names.ts";
-import { CONFIG_FILE } from "../../checks/branch-config.ts";
-import { isStrongClue, type OtherChange } from "../../runs/failure-notice.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import { isZeroOid } from "../../../../git/objects/object-format.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { resultsInTime } from "../../../queue/chain/landings.ts";
+import type { Ticket } from "../../../queue/chain/messages.ts";
+import { taskNumberOf } from "../../../queue/chain/task-names.ts";
+import { CONFIG_FILE } from "../../../settings/branch-config.ts";
+import { isStrongClue, type OtherChange } from "../../../checks/runs/failure-notice.ts";
 import { mentionedIn } from "./mentioned-files.ts";
 import { searchNames } from "./name-search.ts";
 import type { Branch } from "../broken/since-last-pass.ts";

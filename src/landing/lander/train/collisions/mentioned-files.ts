@@ -1,5 +1,5 @@
 /** Finds out which files a log mentions near its marks of failure. That is a clue for a reader, and never evidence. */
-import { createFailureFinder } from "../../runs/excerpt.ts";
+import { createFailureFinder } from "../../../checks/runs/excerpt.ts";
 
 const WORD = /[\p{L}\p{N}_@./-]+/gu;
 

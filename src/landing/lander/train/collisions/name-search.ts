@@ -1,7 +1,7 @@
 /** Searches changes for the names in a failing log. It may have to fetch files, so it gives up after a short time. */
-import { isAgentqError } from "../../../errors.ts";
-import type { Oid } from "../../../git/types.ts";
-import type { ChangedName } from "../../runs/failure-notice.ts";
+import { isAgentqError } from "../../../../errors.ts";
+import type { Oid } from "../../../../git/types.ts";
+import type { ChangedName } from "../../../checks/runs/failure-notice.ts";
 import type { ChangedText } from "../../workspace/changed-texts.ts";
 import type { Workspace } from "../../workspace/workspace.ts";
 import type { Car } from "../cars.ts";

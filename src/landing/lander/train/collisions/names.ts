@@ -2,8 +2,8 @@
  * Finds the names in a log's errors, and the changes to their declarations. It goes by the look of lines, in any
  * language, so its answers are clues for a reader, and never evidence.
  */
-import { isMark } from "../../runs/excerpt.ts";
-import type { ChangedName } from "../../runs/failure-notice.ts";
+import { isMark } from "../../../checks/runs/excerpt.ts";
+import type { ChangedName } from "../../../checks/runs/failure-notice.ts";
 import type { ChangedText } from "../../workspace/changed-texts.ts";
 
 const MAX_NAMES = 32;

@@ -1,5 +1,5 @@
 /** A CI often runs the same thing in several ways. This chooses the plainest. */
-import { groupBy } from "../../../platform/group-by.ts";
+import { groupBy } from "../../../../platform/group-by.ts";
 import type { Command } from "./types.ts";
 
 export interface Candidate extends Command {

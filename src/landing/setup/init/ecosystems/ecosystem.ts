@@ -1,5 +1,5 @@
 /** What `init` must know about a language's tools. Paths and commands are relative to the package's folder. */
-import { shellWord } from "../../../platform/process/shell-word.ts";
+import { shellWord } from "../../../../platform/process/shell-word.ts";
 import type { CheckKind } from "../kinds.ts";
 import type { Project } from "../project.ts";
 

@@ -1,6 +1,6 @@
 /** Packages of npm, pnpm, Yarn and Bun. */
 import { posix } from "node:path";
-import { pathMatcher } from "../../checks/path-patterns.ts";
+import { pathMatcher } from "../../../settings/path-patterns.ts";
 import { kindOfName } from "../kinds.ts";
 import { listPaths, type Project } from "../project.ts";
 import { reachedText } from "../reach.ts";

@@ -1,8 +1,8 @@
 /** Writes the hook of `init --hook`. It never changes a hook that exists. */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { writingTo } from "../../../platform/fs/durable.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { writingTo } from "../../../../platform/fs/durable.ts";
 import type { InitDocument } from "../schemas.ts";
 import { readText } from "../work-tree-project.ts";
 import { examineHook } from "./examine.ts";

@@ -1,8 +1,8 @@
 /** Where git looks for the pre-push hook of a worktree. */
 import { basename, dirname, isAbsolute, join, relative } from "node:path";
-import type { Repository } from "../../../git/repository/repository.ts";
-import { hooksDirectory } from "../../../git/transport/file/hook-files.ts";
-import { realPath } from "../../checks/checkouts.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import { hooksDirectory } from "../../../../git/transport/file/hook-files.ts";
+import { realPath } from "../../../checks/checkouts/checkouts.ts";
 
 export interface HookPlace {
   /** The file that git runs. */

@@ -1,5 +1,5 @@
 /** The pre-push hook of `init --hook`. agentq's own pushes do not run hooks. */
-import { shellWord } from "../../../advice/shell-word.ts";
+import { shellWord } from "../../../../advice/shell-word.ts";
 
 export interface HookTarget {
   readonly remote: string;

@@ -2,7 +2,7 @@
  * Brings the instructions up to this version by a three-way merge of paragraphs. The base is the released text that is
  * closest to the file. A paragraph is replaced only if the file has it as that release wrote it.
  */
-import type { Change } from "../../../merge/text/diff.ts";
+import type { Change } from "../../../../merge/text/diff.ts";
 import {
   AGENTS_SECTION,
   approvalInstructions,

@@ -1,8 +1,8 @@
 /** Splits Markdown into paragraphs, and compares them regardless of how a formatter laid them out. */
 import { Buffer } from "node:buffer";
-import { type Change, diffLines } from "../../../merge/text/diff.ts";
-import { classifyLines, splitLines } from "../../../merge/text/lines.ts";
-import { hash } from "../../../platform/hash.ts";
+import { type Change, diffLines } from "../../../../merge/text/diff.ts";
+import { classifyLines, splitLines } from "../../../../merge/text/lines.ts";
+import { hash } from "../../../../platform/hash.ts";
 
 /** Each keeps the empty lines after it. A comment on a line of its own is a paragraph too. */
 export const paragraphsOf = (text: string): string[] =>
