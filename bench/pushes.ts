@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import process from "node:process";
-import { createThrottledFleet, PURPOSES } from "../tests/landing/train/throttled-fleet.ts";
+import { createThrottledFleet, PURPOSES } from "../tests/landing/lander/train/throttled-fleet.ts";
 
 const seeds = Number(process.argv[2] ?? 5);
 const rows: Record<string, Record<string, number>> = {};

@@ -2,7 +2,7 @@
 import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
 import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
 import { createLockReservation } from "../../src/landing/queue/lease/reservation.ts";
-import { BRANCH, createFleet } from "../../tests/landing/train/fleet.ts";
+import { BRANCH, createFleet } from "../../tests/landing/lander/train/fleet.ts";
 import { LEASE_TTL_MS, memoize, settingsOfInit } from "../lib/simulated-fleet.ts";
 import { DELAYS } from "../lib/workload.ts";
 import {

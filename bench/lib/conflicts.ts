@@ -14,7 +14,7 @@ import { refuseEarly } from "../../src/landing/lander/loop/early/refuse.ts";
 import { createSession } from "../../src/landing/lander/loop/session.ts";
 import { readControl } from "../../src/landing/queue/lease/control.ts";
 import { createAssembler } from "../../src/landing/lander/train/assembler.ts";
-import { BRANCH } from "../../tests/landing/train/fleet.ts";
+import { BRANCH } from "../../tests/landing/lander/train/fleet.ts";
 import { generator } from "../../tests/landing/world.ts";
 import { createSimulation, type Queued } from "./simulated-fleet.ts";
 import { play, type Workload } from "./workload.ts";

@@ -12,8 +12,8 @@ import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts"
 import { createLockReservation } from "../../src/landing/queue/lease/reservation.ts";
 import { initialSettings } from "../../src/landing/setup/init/initial-settings.ts";
 import type { Clock } from "../../src/platform/clock.ts";
-import { failsRequired } from "../../tests/landing/train/machine.ts";
-import { BRANCH, createFleet } from "../../tests/landing/train/fleet.ts";
+import { failsRequired } from "../../tests/landing/lander/train/machine.ts";
+import { BRANCH, createFleet } from "../../tests/landing/lander/train/fleet.ts";
 import { type Counts, DELAYS, type Figures, play, type Workload } from "./workload.ts";
 
 export const LEASE_TTL_MS = 120_000;

@@ -26,8 +26,8 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   "store/": "quick",
 
   // These need namespaces, ssh-keygen and gpg, or mounts.
-  "landing/lander-liveness.": "rest",
-  "landing/methods/signing.": "rest",
+  "landing/queue/lander-liveness.": "rest",
+  "landing/lander/methods/signing.": "rest",
   "store/init.": "rest",
 
   // These install gigabytes of compilers.

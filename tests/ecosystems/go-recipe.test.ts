@@ -1,6 +1,6 @@
 import { test } from "node:test";
 import { tempDir } from "../helpers/git.ts";
-import { assertNarrows, recipeFor } from "../landing/runs/recipes.ts";
+import { assertNarrows, recipeFor } from "../landing/checks/recipes.ts";
 import { condaPrograms } from "./tools.ts";
 
 test("a probe runs only the Go packages that failed", { timeout: 600_000 }, () =>

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
 import { test } from "node:test";
 import fc from "fast-check";
-import { firstWord } from "../../src/git/transport/ssh/command.ts";
-import { withoutSecrets } from "../../src/secrets/redactor.ts";
-import { git, makeRepo } from "../helpers/git.ts";
+import { firstWord } from "../../../src/git/transport/ssh/command.ts";
+import { withoutSecrets } from "../../../src/secrets/redactor.ts";
+import { git, makeRepo } from "../../helpers/git.ts";
 
 test("proxy credentials are hidden in encoded and decoded form, and as a bare password", () => {
   const env = {

@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { chainCommit } from "../../src/landing/queue/chain/chain-commit.ts";
-import { splitBlocks } from "../../src/landing/checks/runs/output.ts";
-import { secretsIn } from "../../src/secrets/known-secrets.ts";
-import { redactorFor, withoutSecrets } from "../../src/secrets/redactor.ts";
-import { isSecretName } from "../../src/secrets/variables.ts";
-import { dummy, dummyKey, TOKENS } from "../helpers/dummy-secrets.ts";
+import { chainCommit } from "../../../src/landing/queue/chain/chain-commit.ts";
+import { splitBlocks } from "../../../src/landing/checks/runs/output.ts";
+import { secretsIn } from "../../../src/secrets/known-secrets.ts";
+import { redactorFor, withoutSecrets } from "../../../src/secrets/redactor.ts";
+import { isSecretName } from "../../../src/secrets/variables.ts";
+import { dummy, dummyKey, TOKENS } from "../../helpers/dummy-secrets.ts";
 
 test("names that suggest a secret are told from names that describe one", () => {
   const secret =

@@ -1,10 +1,10 @@
 /** What a waiting caller reads, for each state of a train of tasks 0 to 4. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeTurn } from "../../src/landing/lander/loop/progress.ts";
-import { followProgress } from "../../src/landing/client/submission/own-progress.ts";
-import { describeProgress } from "../../src/landing/lander/train/progress-text.ts";
-import { EARLY, PROBE } from "../../src/landing/lander/train/run-kind.ts";
+import { describeTurn } from "../../../src/landing/lander/loop/progress.ts";
+import { followProgress } from "../../../src/landing/client/submission/own-progress.ts";
+import { describeProgress } from "../../../src/landing/lander/train/progress-text.ts";
+import { EARLY, PROBE } from "../../../src/landing/lander/train/run-kind.ts";
 
 const run = (first, last, more = {}) => ({
   subject: { key: `${first} ${last}`, first, last, checks: ["a"], ...more },

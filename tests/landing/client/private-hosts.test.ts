@@ -1,7 +1,7 @@
 /** Which addresses in a lock file other machines may not reach. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { privateHostsIn } from "../../src/landing/client/submission/notices/private-hosts.ts";
+import { privateHostsIn } from "../../../src/landing/client/submission/notices/private-hosts.ts";
 
 const hostsIn = (hosts: string[]) =>
   privateHostsIn(hosts.map((host) => `"resolved": "https://${host}/@scope/one.tgz",`).join("\n"));

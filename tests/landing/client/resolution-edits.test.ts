@@ -1,7 +1,7 @@
 /** Tells the resolution of a conflict from other edits in its file. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { differsOnlyIn } from "../../src/landing/client/submission/resolution/other-edits.ts";
+import { differsOnlyIn } from "../../../src/landing/client/submission/resolution/other-edits.ts";
 
 const CONFLICT = "<<<<<<<\na\n=======\nb\n>>>>>>>\n";
 const MARKED = `top\n${CONFLICT}one\ntwo\n${CONFLICT}end\n`;

@@ -2,12 +2,12 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";
-import { serializeCommit } from "../../src/git/objects/commit.ts";
-import { hashObject } from "../../src/git/objects/oid.ts";
-import { serializeTree } from "../../src/git/objects/tree.ts";
-import { findingsIn } from "../../src/landing/clone/guard/findings.ts";
-import { guardedVariables } from "../../src/secrets/placeholders.ts";
-import { dummy, TOKENS } from "../helpers/dummy-secrets.ts";
+import { serializeCommit } from "../../../src/git/objects/commit.ts";
+import { hashObject } from "../../../src/git/objects/oid.ts";
+import { serializeTree } from "../../../src/git/objects/tree.ts";
+import { findingsIn } from "../../../src/landing/clone/guard/findings.ts";
+import { guardedVariables } from "../../../src/secrets/placeholders.ts";
+import { dummy, TOKENS } from "../../helpers/dummy-secrets.ts";
 
 /** The findings of a commit that turns the files `before` into the files `after`. */
 function found(after, before = {}): string[] {

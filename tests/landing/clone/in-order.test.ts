@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { inOrder } from "../../src/landing/clone/outbox/in-order.ts";
-import { save } from "../../src/landing/clone/enqueue/save.ts";
+import { inOrder } from "../../../src/landing/clone/outbox/in-order.ts";
+import { save } from "../../../src/landing/clone/enqueue/save.ts";
 import { place, setting } from "./submission-setting.ts";
 
 test("a busy submission blocks later ones for its branch, but not for other branches", async () => {

@@ -1,12 +1,12 @@
 /** Outbox records for HEAD and for its branch name merge into one ticket with the latest options. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { findDuplicates, mergeDuplicates } from "../../src/landing/clone/enqueue/duplicates.ts";
-import { newRecord } from "../../src/landing/clone/outbox/matching.ts";
-import { deliver } from "../../src/landing/clone/enqueue/resume.ts";
-import { save } from "../../src/landing/clone/enqueue/save.ts";
-import { submit } from "../../src/landing/clone/enqueue/submit.ts";
+import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { findDuplicates, mergeDuplicates } from "../../../src/landing/clone/enqueue/duplicates.ts";
+import { newRecord } from "../../../src/landing/clone/outbox/matching.ts";
+import { deliver } from "../../../src/landing/clone/enqueue/resume.ts";
+import { save } from "../../../src/landing/clone/enqueue/save.ts";
+import { submit } from "../../../src/landing/clone/enqueue/submit.ts";
 import { killedAfterPush, place, setting } from "./submission-setting.ts";
 
 /** The orders in which the two records are saved. null is the origin's unresolved HEAD. */

@@ -5,8 +5,8 @@ import {
   MAX_REFUSALS,
   recentRefusals,
   rememberResult,
-} from "../../released/landing/client/rewrites/refusals.ts";
-import { tempDir } from "../helpers/git.ts";
+} from "../../../released/landing/client/rewrites/refusals.ts";
+import { tempDir } from "../../helpers/git.ts";
 
 const place = {
   repository: "/clone",

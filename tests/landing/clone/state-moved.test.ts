@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { existsSync, mkdirSync, readdirSync, renameSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { isAgentqError } from "../../src/errors.ts";
-import { hashObject } from "../../src/git/objects/oid.ts";
-import { openEntryCache } from "../../src/landing/queue/chain/entry-cache.ts";
-import { ticketNotes } from "../../src/landing/clone/outbox/ticket-notes.ts";
-import { tempDir } from "../helpers/git.ts";
+import { isAgentqError } from "../../../src/errors.ts";
+import { hashObject } from "../../../src/git/objects/oid.ts";
+import { openEntryCache } from "../../../src/landing/queue/chain/entry-cache.ts";
+import { ticketNotes } from "../../../src/landing/clone/outbox/ticket-notes.ts";
+import { tempDir } from "../../helpers/git.ts";
 
 test("ticket notes do not recreate a state directory that was moved", () => {
   const state = join(tempDir(), "state");

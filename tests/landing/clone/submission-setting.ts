@@ -1,12 +1,12 @@
 /** Shared fixture: one commit to submit, an in-memory origin and a state directory. */
 import assert from "node:assert/strict";
-import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import type { SubmitPlace } from "../../src/landing/clone/outbox/matching.ts";
-import { createOutbox } from "../../src/landing/clone/outbox/submissions.ts";
-import { submit } from "../../src/landing/clone/enqueue/submit.ts";
-import { systemClock } from "../../src/platform/clock.ts";
-import { tempDir } from "../helpers/git.ts";
-import { createFakeOrigin, fakeCommit } from "./fake-origin.ts";
+import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import type { SubmitPlace } from "../../../src/landing/clone/outbox/matching.ts";
+import { createOutbox } from "../../../src/landing/clone/outbox/submissions.ts";
+import { submit } from "../../../src/landing/clone/enqueue/submit.ts";
+import { systemClock } from "../../../src/platform/clock.ts";
+import { tempDir } from "../../helpers/git.ts";
+import { createFakeOrigin, fakeCommit } from "../fake-origin.ts";
 
 export const place: SubmitPlace = {
   repository: tempDir(),

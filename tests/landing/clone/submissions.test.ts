@@ -3,29 +3,29 @@ import assert from "node:assert/strict";
 import { mkdirSync, readdirSync, readFileSync, rmSync, truncateSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
-import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import { openRepository } from "../../src/git/repository/repository.ts";
-import { openOrigin } from "../../src/git/transport/origin.ts";
-import type { Origin } from "../../src/git/types.ts";
-import type { TicketEntry } from "../../src/landing/queue/chain/chain.ts";
-import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { newRecord } from "../../src/landing/clone/outbox/matching.ts";
-import { isFree, nameOf, owner } from "../../src/landing/clone/outbox/record.ts";
-import { deliver } from "../../src/landing/clone/enqueue/resume.ts";
-import { save } from "../../src/landing/clone/enqueue/save.ts";
+import { AgentqError, isAgentqError } from "../../../src/errors.ts";
+import { openRepository } from "../../../src/git/repository/repository.ts";
+import { openOrigin } from "../../../src/git/transport/origin.ts";
+import type { Origin } from "../../../src/git/types.ts";
+import type { TicketEntry } from "../../../src/landing/queue/chain/chain.ts";
+import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { newRecord } from "../../../src/landing/clone/outbox/matching.ts";
+import { isFree, nameOf, owner } from "../../../src/landing/clone/outbox/record.ts";
+import { deliver } from "../../../src/landing/clone/enqueue/resume.ts";
+import { save } from "../../../src/landing/clone/enqueue/save.ts";
 import {
   createOutbox,
   isBeingSent,
   openOutbox,
   type Outbox,
   submissionsDirectory,
-} from "../../src/landing/clone/outbox/submissions.ts";
-import { ticketNotesDirectory } from "../../src/landing/clone/outbox/ticket-notes.ts";
-import { ignoredOptions } from "../../src/landing/clone/enqueue/resubmit.ts";
-import { submit } from "../../src/landing/clone/enqueue/submit.ts";
-import { systemClock } from "../../src/platform/clock.ts";
-import { type Json, openStore } from "../../src/store/mod.ts";
-import { commit, git, makeRepo, tempDir } from "../helpers/git.ts";
+} from "../../../src/landing/clone/outbox/submissions.ts";
+import { ticketNotesDirectory } from "../../../src/landing/clone/outbox/ticket-notes.ts";
+import { ignoredOptions } from "../../../src/landing/clone/enqueue/resubmit.ts";
+import { submit } from "../../../src/landing/clone/enqueue/submit.ts";
+import { systemClock } from "../../../src/platform/clock.ts";
+import { type Json, openStore } from "../../../src/store/mod.ts";
+import { commit, git, makeRepo, tempDir } from "../../helpers/git.ts";
 import { killedAfterPush, place, setting } from "./submission-setting.ts";
 
 test("a record is saved before the push, gains its ticket after it, and is removed by forget()", async () => {
@@ -275,7 +275,7 @@ test("a record held by a dead process is taken over and delivered", async () => 
   const record = newRecord(request, place, { submitter: "me", now: 1 });
   await submissions.record(record);
   const store = await openStore(submissionsDirectory(state));
-  const { processIdentity } = await import("../../src/platform/process/host.ts");
+  const { processIdentity } = await import("../../../src/platform/process/host.ts");
   const [info] = await store.messages({ state: "pending" });
   const [claim] = await store.claim("submissions", {
     id: info!.id,

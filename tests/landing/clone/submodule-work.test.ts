@@ -3,12 +3,12 @@ import assert from "node:assert/strict";
 import { mkdirSync, rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { openRepository } from "../../src/git/repository/repository.ts";
+import { openRepository } from "../../../src/git/repository/repository.ts";
 import {
   type SubmoduleWork,
   uncommittedWork,
-} from "../../src/landing/clone/working-copy/uncommitted.ts";
-import { commit, git, makeRepo, write } from "../helpers/git.ts";
+} from "../../../src/landing/clone/working-copy/uncommitted.ts";
+import { commit, git, makeRepo, write } from "../../helpers/git.ts";
 
 /** The parent has the submodules `ui` and `ui/inner`, and `absent`, which is not checked out. */
 function makeParent(): string {

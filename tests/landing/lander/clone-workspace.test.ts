@@ -5,25 +5,25 @@ import { join } from "node:path";
 import { Buffer } from "node:buffer";
 import process from "node:process";
 import { describe, test } from "node:test";
-import { isAgentqError } from "../../src/errors.ts";
-import { openOrigin } from "../../src/git/transport/origin.ts";
-import { openRepository } from "../../src/git/repository/repository.ts";
-import type { Oid } from "../../src/git/types.ts";
-import type { TicketEntry } from "../../src/landing/queue/chain/chain.ts";
+import { isAgentqError } from "../../../src/errors.ts";
+import { openOrigin } from "../../../src/git/transport/origin.ts";
+import { openRepository } from "../../../src/git/repository/repository.ts";
+import type { Oid } from "../../../src/git/types.ts";
+import type { TicketEntry } from "../../../src/landing/queue/chain/chain.ts";
 import {
   type CloneWorkspaceOptions,
   createCloneWorkspace,
-} from "../../src/landing/lander/workspace/clone-workspace.ts";
-import { landingRepository } from "../../src/landing/queue/objects/landing-repository.ts";
-import type { Ticket } from "../../src/landing/queue/chain/messages.ts";
-import { readBranchConfig } from "../../src/landing/settings/branch-config.ts";
+} from "../../../src/landing/lander/workspace/clone-workspace.ts";
+import { landingRepository } from "../../../src/landing/queue/objects/landing-repository.ts";
+import type { Ticket } from "../../../src/landing/queue/chain/messages.ts";
+import { readBranchConfig } from "../../../src/landing/settings/branch-config.ts";
 import type {
   Left,
   ReadyMerge,
   Refusal,
   Verified,
-} from "../../src/landing/lander/workspace/workspace.ts";
-import { commit, git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
+} from "../../../src/landing/lander/workspace/workspace.ts";
+import { commit, git, makeRepo, tempDir, tryGit } from "../../helpers/git.ts";
 
 const signal = new AbortController().signal;
 const FILE = Array.from({ length: 30 }, (_, i) => `line ${i}`).join("\n") + "\n";

@@ -1,11 +1,11 @@
 /** `decide` as a table: a view that is plain data, and the actions that follow from it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AgentqError } from "../../src/errors.ts";
-import { DEFAULT_CONFIG } from "../../src/landing/settings/branch-config.ts";
-import { decide } from "../../src/landing/lander/loop/decide.ts";
-import { NO_CONTROL } from "../../src/landing/queue/lease/control.ts";
-import { spanOf } from "../../src/landing/lander/train/cars.ts";
+import { AgentqError } from "../../../src/errors.ts";
+import { DEFAULT_CONFIG } from "../../../src/landing/settings/branch-config.ts";
+import { decide } from "../../../src/landing/lander/loop/decide.ts";
+import { NO_CONTROL } from "../../../src/landing/queue/lease/control.ts";
+import { spanOf } from "../../../src/landing/lander/train/cars.ts";
 
 const check = { id: "test", command: "make test", by: "branch" };
 const cars = [0, 1, 2, 3].map((number) => ({

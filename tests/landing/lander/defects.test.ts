@@ -8,13 +8,13 @@ import {
   openOrigin,
   openQueue,
   openRepository,
-} from "../../mod.ts";
-import { AgentqError } from "../../src/errors.ts";
-import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
-import { plainRequest } from "../../src/landing/clone/tasks/inherit.ts";
-import { systemClock as clock } from "../../src/platform/clock.ts";
-import { commit, git, makeRepo, tempDir } from "../helpers/git.ts";
+} from "../../../mod.ts";
+import { AgentqError } from "../../../src/errors.ts";
+import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
+import { plainRequest } from "../../../src/landing/clone/tasks/inherit.ts";
+import { systemClock as clock } from "../../../src/platform/clock.ts";
+import { commit, git, makeRepo, tempDir } from "../../helpers/git.ts";
 
 Error.stackTraceLimit = 100;
 const SETTINGS = {

@@ -1,23 +1,23 @@
 /** Single-lander scenarios that the random simulations in protocol.property.extra.test.ts cannot isolate. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import type { Oid } from "../../src/git/types.ts";
-import { chainCommit } from "./chain-fixture.ts";
-import { lockCommit, NO_CONTROL, readControl } from "../../src/landing/queue/lease/control.ts";
-import { pauseQueue, resumeQueue } from "../../src/landing/queue/lease/operator.ts";
-import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
-import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
-import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
-import { MAX_DEATHS } from "../../src/landing/lander/loop/observe-work.ts";
-import { holderOf } from "../../src/landing/queue/lease/held-lock.ts";
-import { acquireLock, createLockWatch } from "../../src/landing/queue/lease/lock.ts";
-import type { Result } from "../../src/landing/queue/chain/messages.ts";
-import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { statusOf } from "../../src/landing/reports/documents/status.ts";
-import { fakeCommit } from "./fake-origin.ts";
-import type { FakeChecks } from "./fake-workspace.ts";
-import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "./scene.ts";
+import { AgentqError, isAgentqError } from "../../../src/errors.ts";
+import type { Oid } from "../../../src/git/types.ts";
+import { chainCommit } from "../chain-fixture.ts";
+import { lockCommit, NO_CONTROL, readControl } from "../../../src/landing/queue/lease/control.ts";
+import { pauseQueue, resumeQueue } from "../../../src/landing/queue/lease/operator.ts";
+import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
+import { waitForTicket } from "../../../src/landing/lander/loop/wait-for-ticket.ts";
+import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
+import { MAX_DEATHS } from "../../../src/landing/lander/loop/observe-work.ts";
+import { holderOf } from "../../../src/landing/queue/lease/held-lock.ts";
+import { acquireLock, createLockWatch } from "../../../src/landing/queue/lease/lock.ts";
+import type { Result } from "../../../src/landing/queue/chain/messages.ts";
+import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { statusOf } from "../../../src/landing/reports/documents/status.ts";
+import { fakeCommit } from "../fake-origin.ts";
+import type { FakeChecks } from "../fake-workspace.ts";
+import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "../scene.ts";
 
 type Forged = Record<"base" | "first" | "second" | "orphan", Oid>;
 

@@ -2,18 +2,18 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { describe, test } from "node:test";
-import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import type { Origin, PushOutcome } from "../../src/git/types.ts";
-import { examineOrigin } from "../../src/landing/setup/doctor/doctor.ts";
-import type { DutyOptions } from "../../src/landing/lander/loop/lander-options.ts";
-import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
-import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
-import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
-import { holderOf } from "../../src/landing/queue/lease/held-lock.ts";
-import { openQueue, type Queue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { createFakeOrigin, fakeCommit } from "./fake-origin.ts";
-import { createFakeWorkspace } from "./fake-workspace.ts";
-import { createWorld } from "./world.ts";
+import { AgentqError, isAgentqError } from "../../../src/errors.ts";
+import type { Origin, PushOutcome } from "../../../src/git/types.ts";
+import { examineOrigin } from "../../../src/landing/setup/doctor/doctor.ts";
+import type { DutyOptions } from "../../../src/landing/lander/loop/lander-options.ts";
+import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
+import { waitForTicket } from "../../../src/landing/lander/loop/wait-for-ticket.ts";
+import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
+import { holderOf } from "../../../src/landing/queue/lease/held-lock.ts";
+import { openQueue, type Queue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { createFakeOrigin, fakeCommit } from "../fake-origin.ts";
+import { createFakeWorkspace } from "../fake-workspace.ts";
+import { createWorld } from "../world.ts";
 
 async function scene() {
   const world = createWorld(11);

@@ -1,15 +1,19 @@
 /** Cancel, pause and resume under partial ref updates, for every subset of a push's refs. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import type { RefUpdate } from "../../src/git/types.ts";
-import { readControl } from "../../src/landing/queue/lease/control.ts";
-import { cancelTicket, pauseQueue, resumeQueue } from "../../src/landing/queue/lease/operator.ts";
-import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
-import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { statusOf } from "../../src/landing/reports/documents/status.ts";
-import { fakeCommit } from "./fake-origin.ts";
-import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "./scene.ts";
+import { AgentqError, isAgentqError } from "../../../src/errors.ts";
+import type { RefUpdate } from "../../../src/git/types.ts";
+import { readControl } from "../../../src/landing/queue/lease/control.ts";
+import {
+  cancelTicket,
+  pauseQueue,
+  resumeQueue,
+} from "../../../src/landing/queue/lease/operator.ts";
+import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
+import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { statusOf } from "../../../src/landing/reports/documents/status.ts";
+import { fakeCommit } from "../fake-origin.ts";
+import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "../scene.ts";
 
 const operator = ({ world }: Scene) => ({ clock: world.clock("op"), by: "op" });
 

@@ -1,15 +1,15 @@
 /** A lander outlasts a refusal that passes, and reports one that does not after a stated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AgentqError } from "../../src/errors.ts";
-import { mayPass } from "../../src/landing/queue/chain/passing-refusal.ts";
-import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
-import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
-import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
-import { createFakeOrigin, fakeCommit } from "./fake-origin.ts";
-import { createFakeWorkspace } from "./fake-workspace.ts";
-import { createWorld } from "./world.ts";
+import { AgentqError } from "../../../src/errors.ts";
+import { mayPass } from "../../../src/landing/queue/chain/passing-refusal.ts";
+import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
+import { waitForTicket } from "../../../src/landing/lander/loop/wait-for-ticket.ts";
+import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
+import { createFakeOrigin, fakeCommit } from "../fake-origin.ts";
+import { createFakeWorkspace } from "../fake-workspace.ts";
+import { createWorld } from "../world.ts";
 
 const MAIN = "refs/heads/main";
 const READ_ONLY = "GitLab: The repository is temporarily read-only. Please try again later.";

@@ -1,9 +1,9 @@
 /** A change whose lines were reworded later does not count as undone. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openRepository } from "../../src/git/repository/repository.ts";
-import { presenceIn } from "../../src/landing/lander/integrate/presence.ts";
-import { commit, git, makeRepo } from "../helpers/git.ts";
+import { openRepository } from "../../../src/git/repository/repository.ts";
+import { presenceIn } from "../../../src/landing/lander/integrate/presence.ts";
+import { commit, git, makeRepo } from "../../helpers/git.ts";
 
 for (const paths of [["notes"], ["notes", "manual"]]) {
   test(`a new line in ${paths.join(" and ")} is undone by a removal, not by a rewording`, () => {

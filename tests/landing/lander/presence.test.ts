@@ -1,9 +1,9 @@
 /** Whether a tree has a change. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openRepository } from "../../src/git/repository/repository.ts";
-import { presenceIn } from "../../src/landing/lander/integrate/presence.ts";
-import { git, makeRepo, write } from "../helpers/git.ts";
+import { openRepository } from "../../../src/git/repository/repository.ts";
+import { presenceIn } from "../../../src/landing/lander/integrate/presence.ts";
+import { git, makeRepo, write } from "../../helpers/git.ts";
 
 const dir = makeRepo();
 function tree(files) {

@@ -6,25 +6,29 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
 import fc from "fast-check";
-import { AgentqError } from "../../src/errors.ts";
-import { isAncestor } from "../../src/git/history/history.ts";
-import type { Oid } from "../../src/git/types.ts";
+import { AgentqError } from "../../../src/errors.ts";
+import { isAncestor } from "../../../src/git/history/history.ts";
+import type { Oid } from "../../../src/git/types.ts";
 import {
   createChainReader,
   type ResultEntry,
   type TicketEntry,
-} from "../../src/landing/queue/chain/chain.ts";
-import { cancelTicket, pauseQueue, resumeQueue } from "../../src/landing/queue/lease/operator.ts";
-import type { DutyOptions } from "../../src/landing/lander/loop/lander-options.ts";
-import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
-import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
-import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
-import type { Lock } from "../../src/landing/queue/chain/messages.ts";
-import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { size } from "../helpers/size.ts";
-import { createFakeOrigin, fakeCommit, type FakeOrigin, type PushFault } from "./fake-origin.ts";
-import { createFakeWorkspace } from "./fake-workspace.ts";
-import { createWorld, type World } from "./world.ts";
+} from "../../../src/landing/queue/chain/chain.ts";
+import {
+  cancelTicket,
+  pauseQueue,
+  resumeQueue,
+} from "../../../src/landing/queue/lease/operator.ts";
+import type { DutyOptions } from "../../../src/landing/lander/loop/lander-options.ts";
+import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
+import { waitForTicket } from "../../../src/landing/lander/loop/wait-for-ticket.ts";
+import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
+import type { Lock } from "../../../src/landing/queue/chain/messages.ts";
+import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { size } from "../../helpers/size.ts";
+import { createFakeOrigin, fakeCommit, type FakeOrigin, type PushFault } from "../fake-origin.ts";
+import { createFakeWorkspace } from "../fake-workspace.ts";
+import { createWorld, type World } from "../world.ts";
 
 const BRANCH = "refs/heads/main";
 const QUEUE = "refs/weave/main/queue";

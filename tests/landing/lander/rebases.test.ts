@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { cpSync } from "node:fs";
 import { test } from "node:test";
-import { commitsBetween } from "../../src/git/history/history.ts";
-import { openRepository } from "../../src/git/repository/repository.ts";
-import { rebasesBehind } from "../../src/landing/lander/integrate/provenance/rebases.ts";
-import { checkRebases } from "../../src/merge/gate/rebases.ts";
-import { gitEnv, makeRepo, tempDir } from "../helpers/git.ts";
+import { commitsBetween } from "../../../src/git/history/history.ts";
+import { openRepository } from "../../../src/git/repository/repository.ts";
+import { rebasesBehind } from "../../../src/landing/lander/integrate/provenance/rebases.ts";
+import { checkRebases } from "../../../src/merge/gate/rebases.ts";
+import { gitEnv, makeRepo, tempDir } from "../../helpers/git.ts";
 
 const TOOLS = `
   edit() { sed -i "$1" app; git commit -qam "Edit $1"; }

@@ -1,18 +1,18 @@
 /** An origin that refuses a publication, and refs that somebody keeps locked. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import { isAncestor } from "../../src/git/history/history.ts";
-import type { ObjectReader, Oid, RefUpdate } from "../../src/git/types.ts";
-import { type Control, readControl } from "../../src/landing/queue/lease/control.ts";
-import { cancelTicket, pauseQueue } from "../../src/landing/queue/lease/operator.ts";
-import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
-import { type PushedNot, pushOnce } from "../../src/landing/queue/chain/push.ts";
-import { createRetry, PATIENCE_MS } from "../../src/landing/queue/chain/push-retry.ts";
-import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { statusOf } from "../../src/landing/reports/documents/status.ts";
-import { fakeCommit, type PushFault } from "./fake-origin.ts";
-import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "./scene.ts";
+import { AgentqError, isAgentqError } from "../../../src/errors.ts";
+import { isAncestor } from "../../../src/git/history/history.ts";
+import type { ObjectReader, Oid, RefUpdate } from "../../../src/git/types.ts";
+import { type Control, readControl } from "../../../src/landing/queue/lease/control.ts";
+import { cancelTicket, pauseQueue } from "../../../src/landing/queue/lease/operator.ts";
+import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
+import { type PushedNot, pushOnce } from "../../../src/landing/queue/chain/push.ts";
+import { createRetry, PATIENCE_MS } from "../../../src/landing/queue/chain/push-retry.ts";
+import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { statusOf } from "../../../src/landing/reports/documents/status.ts";
+import { fakeCommit, type PushFault } from "../fake-origin.ts";
+import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "../scene.ts";
 
 const controlOf = async ({ queue }: Scene): Promise<Control> =>
   await readControl(queue, (await readSnapshot(queue)).lock);

@@ -3,11 +3,11 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";
 import fc from "fast-check";
-import { parseCommit } from "../../src/git/objects/commit.ts";
-import { identitySeconds } from "../../src/git/objects/identity.ts";
-import { EMPTY_TREE } from "../../src/git/types.ts";
-import { chainCommit, parseChainCommit } from "../../src/landing/queue/chain/chain-commit.ts";
-import * as fixture from "./chain-fixture.ts";
+import { parseCommit } from "../../../src/git/objects/commit.ts";
+import { identitySeconds } from "../../../src/git/objects/identity.ts";
+import { EMPTY_TREE } from "../../../src/git/types.ts";
+import { chainCommit, parseChainCommit } from "../../../src/landing/queue/chain/chain-commit.ts";
+import * as fixture from "../chain-fixture.ts";
 
 const OID = "1".repeat(40);
 

@@ -2,30 +2,30 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { AgentqError, isAgentqError } from "../../src/errors.ts";
-import { parseCommit } from "../../src/git/objects/commit.ts";
-import type { Oid, Origin } from "../../src/git/types.ts";
-import { createChainReader, type TicketEntry } from "../../src/landing/queue/chain/chain.ts";
-import { withCommits } from "../../src/landing/queue/chain/chain-commit.ts";
-import { chainCommit } from "./chain-fixture.ts";
-import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
+import { AgentqError, isAgentqError } from "../../../src/errors.ts";
+import { parseCommit } from "../../../src/git/objects/commit.ts";
+import type { Oid, Origin } from "../../../src/git/types.ts";
+import { createChainReader, type TicketEntry } from "../../../src/landing/queue/chain/chain.ts";
+import { withCommits } from "../../../src/landing/queue/chain/chain-commit.ts";
+import { chainCommit } from "../chain-fixture.ts";
+import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
 import {
   boundedList,
   MAX_REPORT_BYTES,
   reportTail,
-} from "../../src/landing/queue/chain/messages.ts";
-import { assertNoCollision, queueNames } from "../../src/landing/queue/chain/names.ts";
-import { type Lists, listsAfter } from "../../src/landing/queue/chain/lists.ts";
+} from "../../../src/landing/queue/chain/messages.ts";
+import { assertNoCollision, queueNames } from "../../../src/landing/queue/chain/names.ts";
+import { type Lists, listsAfter } from "../../../src/landing/queue/chain/lists.ts";
 import {
   blockList,
   blockParts,
   jumpTowards,
   nextSkipList,
-} from "../../src/landing/queue/chain/skip.ts";
-import { readAhead } from "../../src/landing/queue/chain/read-ahead.ts";
-import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { systemClock } from "../../src/platform/clock.ts";
-import { createFakeOrigin, fakeCommit, type FakeOrigin } from "./fake-origin.ts";
+} from "../../../src/landing/queue/chain/skip.ts";
+import { readAhead } from "../../../src/landing/queue/chain/read-ahead.ts";
+import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { systemClock } from "../../../src/platform/clock.ts";
+import { createFakeOrigin, fakeCommit, type FakeOrigin } from "../fake-origin.ts";
 
 const corrupt = (error: unknown) => isAgentqError(error, "corrupt-chain");
 

@@ -1,15 +1,15 @@
 /** Round trips of walks along the chains. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import type { Oid, Origin } from "../../src/git/types.ts";
+import type { Oid, Origin } from "../../../src/git/types.ts";
 import {
   createPrefetchCache,
   type PrefetchCache,
-} from "../../src/landing/queue/chain/prefetch-cache.ts";
-import { chainCommit } from "./chain-fixture.ts";
-import { createChainReader } from "../../src/landing/queue/chain/chain.ts";
-import { commitRequests } from "../../src/landing/queue/chain/commit-requests.ts";
-import { createFakeOrigin } from "./fake-origin.ts";
+} from "../../../src/landing/queue/chain/prefetch-cache.ts";
+import { chainCommit } from "../chain-fixture.ts";
+import { createChainReader } from "../../../src/landing/queue/chain/chain.ts";
+import { commitRequests } from "../../../src/landing/queue/chain/commit-requests.ts";
+import { createFakeOrigin } from "../fake-origin.ts";
 
 /** A stub origin that records its readCommits calls. */
 function counted(answer: (oids: readonly Oid[], generations: number) => Map<Oid, Uint8Array>) {

@@ -13,12 +13,12 @@ import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { after, describe, test } from "node:test";
 import fc from "fast-check";
-import { hashObject } from "../../src/git/objects/oid.ts";
-import type { Oid } from "../../src/git/types.ts";
-import { chainCommit } from "./chain-fixture.ts";
-import { openEntryCache } from "../../src/landing/queue/chain/entry-cache.ts";
-import { openQueue } from "../../src/landing/queue/chain/snapshot.ts";
-import { createFakeOrigin, fakeCommit } from "./fake-origin.ts";
+import { hashObject } from "../../../src/git/objects/oid.ts";
+import type { Oid } from "../../../src/git/types.ts";
+import { chainCommit } from "../chain-fixture.ts";
+import { openEntryCache } from "../../../src/landing/queue/chain/entry-cache.ts";
+import { openQueue } from "../../../src/landing/queue/chain/snapshot.ts";
+import { createFakeOrigin, fakeCommit } from "../fake-origin.ts";
 
 const root = mkdtempSync(join(tmpdir(), "agentq-entries-"));
 after(() => rmSync(root, { recursive: true, force: true }));

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { landingRepository } from "../../src/landing/queue/objects/landing-repository.ts";
-import { chainCommit } from "../e2e/harness/weave.ts";
-import { git, tempDir } from "../helpers/git.ts";
+import { landingRepository } from "../../../src/landing/queue/objects/landing-repository.ts";
+import { chainCommit } from "../../e2e/harness/weave.ts";
+import { git, tempDir } from "../../helpers/git.ts";
 
 const open = (dir: string, shallow?: string[]) =>
   landingRepository(null, dir, shallow).objects.fetched!;

@@ -1,8 +1,8 @@
 /** Which of a host's messages name a rule that the queue cannot meet. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { unmetRule } from "../../src/landing/queue/chain/host-rules.ts";
-import { queueNames } from "../../src/landing/queue/chain/names.ts";
+import { unmetRule } from "../../../src/landing/queue/chain/host-rules.ts";
+import { queueNames } from "../../../src/landing/queue/chain/names.ts";
 
 const names = queueNames("refs/heads/agentq", "main");
 const violation = (ref, rule) =>

@@ -4,10 +4,10 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { landerLiveness } from "../../src/landing/queue/lease/lander-liveness.ts";
-import { type KernelTime, kernelTime } from "../../src/platform/process/kernel-time.ts";
-import { contained, holder, scriptRun, speak } from "../helpers/containers.ts";
-import { tempDir } from "../helpers/git.ts";
+import { landerLiveness } from "../../../src/landing/queue/lease/lander-liveness.ts";
+import { type KernelTime, kernelTime } from "../../../src/platform/process/kernel-time.ts";
+import { contained, holder, scriptRun, speak } from "../../helpers/containers.ts";
+import { tempDir } from "../../helpers/git.ts";
 
 const script = fileURLToPath(new URL("./lander-liveness-child.ts", import.meta.url));
 const ME = "here-12-0123456789ab";
@@ -86,7 +86,7 @@ describe("a lander's liveness file", () => {
     asking.tidy();
     const outside = await other(directory);
     const ask = `import { landerLiveness } from ${
-      JSON.stringify(import.meta.resolve("../../src/landing/queue/lease/lander-liveness.ts"))
+      JSON.stringify(import.meta.resolve("../../../src/landing/queue/lease/lander-liveness.ts"))
     };
 console.log(landerLiveness(${JSON.stringify(directory)}).ask("${OTHER}"));`;
     const question = join(tempDir(), "ask.ts");
@@ -197,7 +197,7 @@ describe("the time that the lock's head has been unchanged", () => {
 test("kernelTime() is monotonic across processes", async () => {
   const first = kernelTime();
   assert.ok(first);
-  const module = import.meta.resolve("../../src/platform/process/kernel-time.ts");
+  const module = import.meta.resolve("../../../src/platform/process/kernel-time.ts");
   const asking = join(tempDir(), "time.ts");
   fs.writeFileSync(
     asking,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { problemOf } from "../../src/landing/queue/chain/messages.ts";
-import type { ChainName } from "../../src/landing/queue/chain/messages.ts";
+import { problemOf } from "../../../src/landing/queue/chain/messages.ts";
+import type { ChainName } from "../../../src/landing/queue/chain/messages.ts";
 
 const oid = "0123456789abcdef0123456789abcdef01234567";
 

@@ -1,10 +1,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { openRepository } from "../../src/git/repository/repository.ts";
-import { parseTree } from "../../src/git/objects/tree.ts";
-import { faultOf } from "../../src/landing/lander/loop/faults.ts";
-import { damageGuard } from "../../src/landing/queue/objects/own-damage.ts";
-import { makeRepo } from "../helpers/git.ts";
+import { openRepository } from "../../../src/git/repository/repository.ts";
+import { parseTree } from "../../../src/git/objects/tree.ts";
+import { faultOf } from "../../../src/landing/lander/loop/faults.ts";
+import { damageGuard } from "../../../src/landing/queue/objects/own-damage.ts";
+import { makeRepo } from "../../helpers/git.ts";
 
 test("a malformed object that is stored intact still counts against its ticket", async () => {
   const repository = openRepository(makeRepo());

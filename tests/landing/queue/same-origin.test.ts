@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { mkdirSync, symlinkSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { isSameOrigin } from "../../src/landing/clone/outbox/matching.ts";
-import { tempDir } from "../helpers/git.ts";
+import { isSameOrigin } from "../../../src/landing/clone/outbox/matching.ts";
+import { tempDir } from "../../helpers/git.ts";
 
 test("HTTP URLs match if they differ only in host case, default port or trailing slashes", () => {
   const url = "https://host.example/team/o.git";

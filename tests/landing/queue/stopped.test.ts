@@ -1,13 +1,13 @@
 /** A command that is interrupted during its push reports success or push-unknown. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AgentqError } from "../../src/errors.ts";
-import { readControl } from "../../src/landing/queue/lease/control.ts";
-import { cancelTicket, pauseQueue } from "../../src/landing/queue/lease/operator.ts";
-import { enqueue } from "../../src/landing/clone/enqueue/enqueue.ts";
-import { openQueue, readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { systemClock } from "../../src/platform/clock.ts";
-import { createFakeOrigin, fakeCommit, type PushFault } from "./fake-origin.ts";
+import { AgentqError } from "../../../src/errors.ts";
+import { readControl } from "../../../src/landing/queue/lease/control.ts";
+import { cancelTicket, pauseQueue } from "../../../src/landing/queue/lease/operator.ts";
+import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
+import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { systemClock } from "../../../src/platform/clock.ts";
+import { createFakeOrigin, fakeCommit, type PushFault } from "../fake-origin.ts";
 
 async function makeQueue() {
   const fake = createFakeOrigin();

@@ -1,13 +1,13 @@
 /** When a waiter takes over the lock, depending on what it knows of the holder's liveness. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { landQueue } from "../../src/landing/lander/loop/land-queue.ts";
-import { holderOf } from "../../src/landing/queue/lease/held-lock.ts";
-import type { LanderLiveness } from "../../src/landing/queue/lease/lander-liveness.ts";
-import { acquireLock } from "../../src/landing/queue/lease/lock.ts";
-import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
-import { chainCommit } from "./chain-fixture.ts";
-import { LOCK, scene } from "./scene.ts";
+import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
+import { holderOf } from "../../../src/landing/queue/lease/held-lock.ts";
+import type { LanderLiveness } from "../../../src/landing/queue/lease/lander-liveness.ts";
+import { acquireLock } from "../../../src/landing/queue/lease/lock.ts";
+import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { chainCommit } from "../chain-fixture.ts";
+import { LOCK, scene } from "../scene.ts";
 
 const TTL = 120_000;
 

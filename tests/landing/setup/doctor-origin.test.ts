@@ -1,10 +1,10 @@
 /** What doctor reports for a missing branch, an unreadable queue and leftover ref locks. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import type { Origin } from "../../src/git/types.ts";
-import { examineOrigin } from "../../src/landing/setup/doctor/doctor.ts";
-import type { Check } from "../../src/landing/setup/doctor/check.ts";
-import { createFakeOrigin, fakeCommit, type FakeOrigin } from "./fake-origin.ts";
+import type { Origin } from "../../../src/git/types.ts";
+import { examineOrigin } from "../../../src/landing/setup/doctor/doctor.ts";
+import type { Check } from "../../../src/landing/setup/doctor/check.ts";
+import { createFakeOrigin, fakeCommit, type FakeOrigin } from "../fake-origin.ts";
 
 const LOCK = "refs/weave/main/lock";
 

@@ -1,11 +1,11 @@
 /** Doctor's push check when the response is lost or another push wins the race. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AgentqError } from "../../src/errors.ts";
-import type { Origin, PushOutcome } from "../../src/git/types.ts";
-import { lockCommit, NO_CONTROL } from "../../src/landing/queue/lease/control.ts";
-import { examineOrigin } from "../../src/landing/setup/doctor/doctor.ts";
-import { createFakeOrigin, fakeCommit, type FakeOrigin } from "./fake-origin.ts";
+import { AgentqError } from "../../../src/errors.ts";
+import type { Origin, PushOutcome } from "../../../src/git/types.ts";
+import { lockCommit, NO_CONTROL } from "../../../src/landing/queue/lease/control.ts";
+import { examineOrigin } from "../../../src/landing/setup/doctor/doctor.ts";
+import { createFakeOrigin, fakeCommit, type FakeOrigin } from "../fake-origin.ts";
 
 type Push = Origin["push"];
 type Step = (push: Push, fake: FakeOrigin) => Push;

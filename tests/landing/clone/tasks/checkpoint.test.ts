@@ -2,17 +2,20 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import { chainCommit } from "../../../src/landing/queue/chain/chain-commit.ts";
-import { readDecisions } from "../../../src/landing/queue/chain/decision-log.ts";
-import { checkpointRef, decisionsRef } from "../../../src/landing/queue/chain/names.ts";
-import { pushOnce } from "../../../src/landing/queue/chain/push.ts";
-import { readControl } from "../../../src/landing/queue/lease/control.ts";
-import { planPurge } from "../../../src/landing/queue/lease/purge.ts";
-import { hasKey } from "../../../src/landing/clone/tasks/ledger/derive.ts";
-import { documentOfTask, openTasksIn } from "../../../src/landing/clone/tasks/ledger/document.ts";
-import { readLedger } from "../../../src/landing/clone/tasks/ledger/recall.ts";
-import { writeCheckpoint } from "../../../src/landing/clone/tasks/ledger/summarize.ts";
-import { size } from "../../helpers/size.ts";
+import { chainCommit } from "../../../../src/landing/queue/chain/chain-commit.ts";
+import { readDecisions } from "../../../../src/landing/queue/chain/decision-log.ts";
+import { checkpointRef, decisionsRef } from "../../../../src/landing/queue/chain/names.ts";
+import { pushOnce } from "../../../../src/landing/queue/chain/push.ts";
+import { readControl } from "../../../../src/landing/queue/lease/control.ts";
+import { planPurge } from "../../../../src/landing/queue/lease/purge.ts";
+import { hasKey } from "../../../../src/landing/clone/tasks/ledger/derive.ts";
+import {
+  documentOfTask,
+  openTasksIn,
+} from "../../../../src/landing/clone/tasks/ledger/document.ts";
+import { readLedger } from "../../../../src/landing/clone/tasks/ledger/recall.ts";
+import { writeCheckpoint } from "../../../../src/landing/clone/tasks/ledger/summarize.ts";
+import { size } from "../../../helpers/size.ts";
 import { createHistory } from "./history.ts";
 
 /** So many steps make a checkpoint that has pages. */

@@ -1,7 +1,7 @@
 /** The state and need of each task, from the records of a queue. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { deriveTasks } from "../../../src/landing/clone/tasks/ledger/derive.ts";
+import { deriveTasks } from "../../../../src/landing/clone/tasks/ledger/derive.ts";
 
 const FAILED = "verify command failed";
 const BLOCKED = "blocked by another task";

@@ -1,12 +1,12 @@
 /** Writes a seeded history of tickets, results and decisions into a simulated origin, without any merge or check. */
 import { hash } from "node:crypto";
-import { chainCommit, genesisOf } from "../../../src/landing/queue/chain/chain-commit.ts";
-import { prepareDecision } from "../../../src/landing/queue/chain/decision-log.ts";
-import { listsAfter } from "../../../src/landing/queue/chain/lists.ts";
-import { pushOnce } from "../../../src/landing/queue/chain/push.ts";
-import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
-import "../../helpers/inline-digest.ts";
-import { createFakeOrigin, fakeCommit } from "../fake-origin.ts";
+import { chainCommit, genesisOf } from "../../../../src/landing/queue/chain/chain-commit.ts";
+import { prepareDecision } from "../../../../src/landing/queue/chain/decision-log.ts";
+import { listsAfter } from "../../../../src/landing/queue/chain/lists.ts";
+import { pushOnce } from "../../../../src/landing/queue/chain/push.ts";
+import { openQueue, readSnapshot } from "../../../../src/landing/queue/chain/snapshot.ts";
+import "../../../helpers/inline-digest.ts";
+import { createFakeOrigin, fakeCommit } from "../../fake-origin.ts";
 
 const REFUSALS = [
   "verify command failed",

@@ -1,7 +1,7 @@
 /** Whose turn it is after a broken branch has refused a task. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { nextStep } from "../../../src/landing/clone/tasks/next-step.ts";
+import { nextStep } from "../../../../src/landing/clone/tasks/next-step.ts";
 
 const task = {
   name: "t1",

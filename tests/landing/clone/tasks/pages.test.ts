@@ -6,7 +6,7 @@ import {
   openIndex,
   pushCheckpoint,
   readCheckpoint,
-} from "../../../src/landing/clone/tasks/ledger/checkpoint.ts";
+} from "../../../../src/landing/clone/tasks/ledger/checkpoint.ts";
 import { createHistory } from "./history.ts";
 
 test("every key is found after its page has been extended", async () => {

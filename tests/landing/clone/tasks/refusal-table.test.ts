@@ -1,8 +1,8 @@
 /** Each row of the table of next steps, under its name. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { REASONS } from "../../../src/landing/queue/chain/reasons.ts";
-import { commandOf, stepAfterRefusal } from "../../../src/landing/clone/tasks/refusal/table.ts";
+import { REASONS } from "../../../../src/landing/queue/chain/reasons.ts";
+import { commandOf, stepAfterRefusal } from "../../../../src/landing/clone/tasks/refusal/table.ts";
 
 const commit = (number) => String(number).repeat(40);
 const attempt = (ticket, reason) => ({ ticket, reason, candidate: commit(ticket) });

@@ -1,7 +1,7 @@
 /** The table that relates a candidate to earlier tasks. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { relate } from "../../../src/landing/clone/tasks/relate.ts";
+import { relate } from "../../../../src/landing/clone/tasks/relate.ts";
 
 /** A task is written as its state, its form and the facts that are true. */
 function factsOf(text) {

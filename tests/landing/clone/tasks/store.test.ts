@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
-import { openRepository } from "../../../src/git/repository/repository.ts";
-import { dropDeliveredClaim } from "../../../src/landing/clone/tasks/claim.ts";
-import { openTasks } from "../../../src/landing/clone/tasks/store.ts";
-import { commit, git, makeRepo, tempDir } from "../../helpers/git.ts";
+import { openRepository } from "../../../../src/git/repository/repository.ts";
+import { dropDeliveredClaim } from "../../../../src/landing/clone/tasks/claim.ts";
+import { openTasks } from "../../../../src/landing/clone/tasks/store.ts";
+import { commit, git, makeRepo, tempDir } from "../../../helpers/git.ts";
 
 function setUp() {
   const dir = makeRepo();

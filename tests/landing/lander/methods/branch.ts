@@ -1,12 +1,12 @@
 /** A branch in a real repository, on which a workspace lands tickets without the queue's protocol. */
 import assert from "node:assert/strict";
-import { enumerate } from "../../../src/git/history/enumerate.ts";
-import { openRepository } from "../../../src/git/repository/repository.ts";
-import { openOrigin } from "../../../src/git/transport/origin.ts";
-import type { TicketEntry } from "../../../src/landing/queue/chain/chain.ts";
-import { createCloneWorkspace } from "../../../src/landing/lander/workspace/clone-workspace.ts";
-import type { Landing, ReadyMerge } from "../../../src/landing/lander/workspace/workspace.ts";
-import { commit, git, makeRepo, tempDir, tryGit, write } from "../../helpers/git.ts";
+import { enumerate } from "../../../../src/git/history/enumerate.ts";
+import { openRepository } from "../../../../src/git/repository/repository.ts";
+import { openOrigin } from "../../../../src/git/transport/origin.ts";
+import type { TicketEntry } from "../../../../src/landing/queue/chain/chain.ts";
+import { createCloneWorkspace } from "../../../../src/landing/lander/workspace/clone-workspace.ts";
+import type { Landing, ReadyMerge } from "../../../../src/landing/lander/workspace/workspace.ts";
+import { commit, git, makeRepo, tempDir, tryGit, write } from "../../../helpers/git.ts";
 
 export const signal = new AbortController().signal;
 

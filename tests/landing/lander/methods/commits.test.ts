@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";
-import { tryGit } from "../../helpers/git.ts";
+import { tryGit } from "../../../helpers/git.ts";
 import { lines, newBranch } from "./branch.ts";
 
 const ANN = "Ann <ann@example.com>";

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import fc from "fast-check";
-import { tryGit } from "../../helpers/git.ts";
-import { size } from "../../helpers/size.ts";
+import { tryGit } from "../../../helpers/git.ts";
+import { size } from "../../../helpers/size.ts";
 import { newBranch } from "./branch.ts";
 
 const edit = fc.record({

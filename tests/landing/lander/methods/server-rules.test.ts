@@ -1,8 +1,8 @@
 /** Hints for pushes that break a rule of the origin. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { DEFAULT_CONFIG } from "../../../src/landing/settings/branch-config.ts";
-import { serverRuleHint } from "../../../src/landing/lander/integrate/server-rules.ts";
+import { DEFAULT_CONFIG } from "../../../../src/landing/settings/branch-config.ts";
+import { serverRuleHint } from "../../../../src/landing/lander/integrate/server-rules.ts";
 
 const hint = (output: string, config = {}) =>
   serverRuleHint(output, { ...DEFAULT_CONFIG, ...config });

@@ -4,8 +4,8 @@ import { execFileSync } from "node:child_process";
 import { copyFileSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { isAgentqError } from "../../../src/errors.ts";
-import { tempDir } from "../../helpers/git.ts";
+import { isAgentqError } from "../../../../src/errors.ts";
+import { tempDir } from "../../../helpers/git.ts";
 import { newBranch, signal } from "./branch.ts";
 
 const keys = tempDir();

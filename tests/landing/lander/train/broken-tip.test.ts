@@ -1,8 +1,8 @@
 /** A broken branch is found once, and one agent is asked to repair it. In simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { documentOfResult } from "../../../src/landing/reports/documents/documents.ts";
-import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
+import { documentOfResult } from "../../../../src/landing/reports/documents/documents.ts";
+import { initialSettings } from "../../../../src/landing/setup/init/initial-settings.ts";
 import { createFleet, TTL } from "./fleet.ts";
 import { RUN_MS } from "./machine.ts";
 

@@ -1,8 +1,8 @@
 /** When a waiter hears of a failure, and how retries are shared out. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { watchFailure } from "../../../src/landing/lander/train/watch-failure.ts";
-import { size } from "../../helpers/size.ts";
+import { watchFailure } from "../../../../src/landing/lander/train/watch-failure.ts";
+import { size } from "../../../helpers/size.ts";
 import { createFleet } from "./fleet.ts";
 
 const SETTINGS = { requires: "0.9", stopsOldLanders: true, parallel: 8, batch: 16, retries: 1 };

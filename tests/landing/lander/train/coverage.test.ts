@@ -1,10 +1,10 @@
 /** Which tickets a pass counts for, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { spanOf } from "../../../src/landing/lander/train/cars.ts";
-import { fromTip } from "../../../src/landing/lander/train/coverage.ts";
-import { screeningSpan } from "../../../src/landing/lander/train/screening.ts";
-import { assembleTrain, assertChecked } from "../../../src/landing/lander/train/train.ts";
+import { spanOf } from "../../../../src/landing/lander/train/cars.ts";
+import { fromTip } from "../../../../src/landing/lander/train/coverage.ts";
+import { screeningSpan } from "../../../../src/landing/lander/train/screening.ts";
+import { assembleTrain, assertChecked } from "../../../../src/landing/lander/train/train.ts";
 import { createFleet } from "./fleet.ts";
 import { RUN_MS } from "./machine.ts";
 

@@ -1,7 +1,7 @@
 /** The random schedules of simulation.ts, with enough tickets and waiters for screening. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { size } from "../../helpers/size.ts";
+import { size } from "../../../helpers/size.ts";
 import { simulate } from "./simulation.ts";
 
 test("the invariants hold in random schedules of a crowd", async () => {

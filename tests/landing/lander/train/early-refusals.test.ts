@@ -1,10 +1,10 @@
 /** Doomed tickets get their results before their turn, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { overtakes } from "../../../src/landing/queue/chain/early.ts";
-import { refuseEarly } from "../../../src/landing/lander/loop/early/refuse.ts";
-import { createSession } from "../../../src/landing/lander/loop/session.ts";
-import { pauseQueue } from "../../../src/landing/queue/lease/operator.ts";
+import { overtakes } from "../../../../src/landing/queue/chain/early.ts";
+import { refuseEarly } from "../../../../src/landing/lander/loop/early/refuse.ts";
+import { createSession } from "../../../../src/landing/lander/loop/session.ts";
+import { pauseQueue } from "../../../../src/landing/queue/lease/operator.ts";
 import { createFleet } from "./fleet.ts";
 import { RUN_MS } from "./machine.ts";
 

@@ -1,8 +1,8 @@
 /** The evidence that a refusal needs: retries, control runs and second opinions, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { size } from "../../helpers/size.ts";
-import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
+import { size } from "../../../helpers/size.ts";
+import { initialSettings } from "../../../../src/landing/setup/init/initial-settings.ts";
 import { createFleet, TTL } from "./fleet.ts";
 import { REQUIRED } from "./machine.ts";
 

@@ -1,7 +1,7 @@
 /** A flake costs one more run and no bisection, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { suspicionOf } from "../../../src/landing/lander/train/unconfirmed.ts";
+import { suspicionOf } from "../../../../src/landing/lander/train/unconfirmed.ts";
 import { createFleet } from "./fleet.ts";
 import { failsRequired } from "./machine.ts";
 

@@ -1,11 +1,11 @@
 /** A fleet of simulated machines around one origin in memory, driven by the real protocol code. */
-import { createChainReader } from "../../../src/landing/queue/chain/chain.ts";
-import { openQueue } from "../../../src/landing/queue/chain/snapshot.ts";
-import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
-import { waitForTicket } from "../../../src/landing/lander/loop/wait-for-ticket.ts";
-import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
-import { createFakeOrigin } from "../fake-origin.ts";
-import { createWorld } from "../world.ts";
+import { createChainReader } from "../../../../src/landing/queue/chain/chain.ts";
+import { openQueue } from "../../../../src/landing/queue/chain/snapshot.ts";
+import { landQueue } from "../../../../src/landing/lander/loop/land-queue.ts";
+import { waitForTicket } from "../../../../src/landing/lander/loop/wait-for-ticket.ts";
+import { enqueue } from "../../../../src/landing/clone/enqueue/enqueue.ts";
+import { createFakeOrigin } from "../../fake-origin.ts";
+import { createWorld } from "../../world.ts";
 import { createMachine, createObjects } from "./machine.ts";
 import { createHost } from "./host.ts";
 

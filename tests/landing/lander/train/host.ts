@@ -1,5 +1,5 @@
 /** A simulated host. Its CI takes simulated time, and it fast-forwards the branch late, to whoever asks. */
-import { AgentqError } from "../../../src/errors.ts";
+import { AgentqError } from "../../../../src/errors.ts";
 import { failsRequired, REQUIRED, RUN_MS } from "./machine.ts";
 
 const BRANCH = "refs/heads/main";

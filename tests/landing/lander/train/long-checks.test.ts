@@ -1,8 +1,8 @@
 /** Claims and retries where a check takes longer than the lease, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AgentqError } from "../../../src/errors.ts";
-import { recentAfter } from "../../../src/landing/lander/train/recent.ts";
+import { AgentqError } from "../../../../src/errors.ts";
+import { recentAfter } from "../../../../src/landing/lander/train/recent.ts";
 import { createFleet, TTL } from "./fleet.ts";
 
 const V = 3 * TTL;

@@ -5,12 +5,12 @@
  * configuration, so that tickets' own checks are refused from then on. `docs…` skips the required check.
  * `broken` fails it until a `repair…` is there.
  */
-import { isAncestor } from "../../../src/git/history/history.ts";
-import { parseCommit, serializeCommit } from "../../../src/git/objects/commit.ts";
-import { hashObject } from "../../../src/git/objects/oid.ts";
-import { DEFAULT_CONFIG } from "../../../src/landing/settings/branch-config.ts";
-import { REASONS } from "../../../src/landing/lander/loop/result.ts";
-import { admitChecks } from "../../../src/landing/settings/check-list.ts";
+import { isAncestor } from "../../../../src/git/history/history.ts";
+import { parseCommit, serializeCommit } from "../../../../src/git/objects/commit.ts";
+import { hashObject } from "../../../../src/git/objects/oid.ts";
+import { DEFAULT_CONFIG } from "../../../../src/landing/settings/branch-config.ts";
+import { REASONS } from "../../../../src/landing/lander/loop/result.ts";
+import { admitChecks } from "../../../../src/landing/settings/check-list.ts";
 
 export const REQUIRED = "required";
 export const RUN_MS = 4000;

@@ -1,8 +1,8 @@
 /** The files and the first test that a failing log names. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { firstFailure } from "../../../src/landing/checks/runs/failure-names.ts";
-import { mentionedIn } from "../../../src/landing/lander/train/collisions/mentioned-files.ts";
+import { firstFailure } from "../../../../src/landing/checks/runs/failure-names.ts";
+import { mentionedIn } from "../../../../src/landing/lander/train/collisions/mentioned-files.ts";
 
 for (
   const [log, path, expected] of [

@@ -1,10 +1,13 @@
 /** Which names a log's errors have, and which changes count as changes to them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { labelOf } from "../../../src/landing/checks/runs/labels.ts";
-import { searchNames } from "../../../src/landing/lander/train/collisions/name-search.ts";
-import { changedNames, namesInErrors } from "../../../src/landing/lander/train/collisions/names.ts";
-import { AgentqError } from "../../../src/errors.ts";
+import { labelOf } from "../../../../src/landing/checks/runs/labels.ts";
+import { searchNames } from "../../../../src/landing/lander/train/collisions/name-search.ts";
+import {
+  changedNames,
+  namesInErrors,
+} from "../../../../src/landing/lander/train/collisions/names.ts";
+import { AgentqError } from "../../../../src/errors.ts";
 
 /** An error about `strip`, and the declaration that it misses. */
 const ERRORS = [

@@ -1,9 +1,9 @@
 /** Probes of the failed test files, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { sketchTrain } from "../../../src/landing/lander/train/sketch.ts";
-import { stageOf } from "../../../src/landing/lander/train/states.ts";
-import { suspicionOf } from "../../../src/landing/lander/train/unconfirmed.ts";
+import { sketchTrain } from "../../../../src/landing/lander/train/sketch.ts";
+import { stageOf } from "../../../../src/landing/lander/train/states.ts";
+import { suspicionOf } from "../../../../src/landing/lander/train/unconfirmed.ts";
 import { createFleet } from "./fleet.ts";
 import { failsRequired } from "./machine.ts";
 

@@ -6,9 +6,9 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { test } from "node:test";
-import { size } from "../../helpers/size.ts";
+import { size } from "../../../helpers/size.ts";
 import { createFleet } from "./fleet.ts";
-import { generator } from "../world.ts";
+import { generator } from "../../world.ts";
 
 const ttl = 600_000;
 

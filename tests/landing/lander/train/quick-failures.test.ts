@@ -1,13 +1,13 @@
 /** Failures that show long before a check ends, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { spanOf } from "../../../src/landing/lander/train/cars.ts";
-import { tipControl } from "../../../src/landing/lander/train/controls.ts";
-import { fromTip } from "../../../src/landing/lander/train/coverage.ts";
-import { NO_HISTORY } from "../../../src/landing/lander/train/past-results.ts";
-import { planRuns } from "../../../src/landing/lander/train/plan.ts";
-import { assembleTrain } from "../../../src/landing/lander/train/train.ts";
-import { watchFailure } from "../../../src/landing/lander/train/watch-failure.ts";
+import { spanOf } from "../../../../src/landing/lander/train/cars.ts";
+import { tipControl } from "../../../../src/landing/lander/train/controls.ts";
+import { fromTip } from "../../../../src/landing/lander/train/coverage.ts";
+import { NO_HISTORY } from "../../../../src/landing/lander/train/past-results.ts";
+import { planRuns } from "../../../../src/landing/lander/train/plan.ts";
+import { assembleTrain } from "../../../../src/landing/lander/train/train.ts";
+import { watchFailure } from "../../../../src/landing/lander/train/watch-failure.ts";
 import { createFleet } from "./fleet.ts";
 import { failsRequired } from "./machine.ts";
 

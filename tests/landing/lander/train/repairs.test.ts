@@ -1,11 +1,11 @@
 /** The rules for a repair on top of waiting tasks. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { describeMeanwhile } from "../../../src/landing/checks/runs/failure-notice.ts";
-import { mayHold } from "../../../src/landing/client/submission/deliver/cancel.ts";
-import { isExplained } from "../../../src/landing/lander/train/collisions/explained.ts";
-import { searchNames } from "../../../src/landing/lander/train/collisions/name-search.ts";
-import { refuseSuperseded } from "../../../src/landing/lander/train/superseded.ts";
+import { describeMeanwhile } from "../../../../src/landing/checks/runs/failure-notice.ts";
+import { mayHold } from "../../../../src/landing/client/submission/deliver/cancel.ts";
+import { isExplained } from "../../../../src/landing/lander/train/collisions/explained.ts";
+import { searchNames } from "../../../../src/landing/lander/train/collisions/name-search.ts";
+import { refuseSuperseded } from "../../../../src/landing/lander/train/superseded.ts";
 
 const CALLER = 'import "./old-lib.js";\nconst limit = 1;\nparseHost(a);\nreturn limit;\n';
 const CALL = [{ path: "use.js", before: "", after: CALLER }];

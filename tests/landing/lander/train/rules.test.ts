@@ -1,9 +1,9 @@
 /** Rules that a train must keep, in simulated time. planted-faults.extra.test.ts breaks some of them in turn. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { AgentqError } from "../../../src/errors.ts";
-import { landingsOf } from "../../../src/landing/queue/chain/early.ts";
-import { pauseQueue, requestCancel } from "../../../src/landing/queue/lease/operator.ts";
+import { AgentqError } from "../../../../src/errors.ts";
+import { landingsOf } from "../../../../src/landing/queue/chain/early.ts";
+import { pauseQueue, requestCancel } from "../../../../src/landing/queue/lease/operator.ts";
 import { BRANCH, createFleet, TTL } from "./fleet.ts";
 import { REQUIRED, RUN_MS } from "./machine.ts";
 

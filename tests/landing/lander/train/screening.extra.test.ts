@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 // `statusOf` loads these on demand, which simulated time would not wait for.
-import "../../../src/landing/reports/train-report.ts";
-import "../../../src/landing/reports/unconfirmed.ts";
-import { statusOf } from "../../../src/landing/reports/documents/status.ts";
-import { size } from "../../helpers/size.ts";
+import "../../../../src/landing/reports/train-report.ts";
+import "../../../../src/landing/reports/unconfirmed.ts";
+import { statusOf } from "../../../../src/landing/reports/documents/status.ts";
+import { size } from "../../../helpers/size.ts";
 import { BRANCH, createFleet } from "./fleet.ts";
 import { RUN_MS } from "./machine.ts";
 

@@ -1,9 +1,9 @@
 /** Which runs count as the load of other containers on this host. decide.test.ts has what follows from them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { reportsPortError } from "../../../src/landing/checks/runs/port-errors.ts";
-import { neighboursOn } from "../../../src/landing/lander/train/shared-host.ts";
-import { wereCpusFull } from "../../../src/platform/process/cpu-load.ts";
+import { reportsPortError } from "../../../../src/landing/checks/runs/port-errors.ts";
+import { neighboursOn } from "../../../../src/landing/lander/train/shared-host.ts";
+import { wereCpusFull } from "../../../../src/platform/process/cpu-load.ts";
 
 const claim = (startedAt, more = {}) => (
   { kernel: "ours", subject: { first: 0, last: 0 }, startedAt, verdict: null, ...more }

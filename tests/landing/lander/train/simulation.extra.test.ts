@@ -4,7 +4,7 @@ import { spawnSync } from "node:child_process";
 import process from "node:process";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
-import { size } from "../../helpers/size.ts";
+import { size } from "../../../helpers/size.ts";
 import { simulate } from "./simulation.ts";
 
 const SCHEDULES = size(15, 5000);

@@ -6,19 +6,19 @@
  */
 import assert from "node:assert/strict";
 import process from "node:process";
-import { isAgentqError } from "../../../src/errors.ts";
-import { REASONS } from "../../../src/landing/lander/loop/result.ts";
+import { isAgentqError } from "../../../../src/errors.ts";
+import { REASONS } from "../../../../src/landing/lander/loop/result.ts";
 import {
   pauseQueue,
   requestCancel,
   resumeQueue,
-} from "../../../src/landing/queue/lease/operator.ts";
-import { createLockReservation } from "../../../src/landing/queue/lease/reservation.ts";
-import { generator } from "../world.ts";
+} from "../../../../src/landing/queue/lease/operator.ts";
+import { createLockReservation } from "../../../../src/landing/queue/lease/reservation.ts";
+import { generator } from "../../world.ts";
 import { BRANCH, createFleet, TTL } from "./fleet.ts";
 import { failsRequired, ownCheck, REQUIRED } from "./machine.ts";
-import { createParticipant } from "../../../released/landing/lander/election.ts";
-import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
+import { createParticipant } from "../../../../released/landing/lander/election.ts";
+import { readSnapshot } from "../../../../src/landing/queue/chain/snapshot.ts";
 
 function planOf(seed, isCrowded) {
   const random = generator(seed ^ 0x5bd1e995);

@@ -1,8 +1,8 @@
 /** A dead machine holds nobody up, and living ones do not spoil each other's work. All times are virtual. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createLockReservation } from "../../../src/landing/queue/lease/reservation.ts";
-import { createMergeCache } from "../../../src/landing/lander/workspace/merge-cache.ts";
+import { createLockReservation } from "../../../../src/landing/queue/lease/reservation.ts";
+import { createMergeCache } from "../../../../src/landing/lander/workspace/merge-cache.ts";
 import { BRANCH, createFleet } from "./fleet.ts";
 
 const SETTINGS = { requires: "0.9", stopsOldLanders: true, parallel: 8, batch: 16, retries: 1 };

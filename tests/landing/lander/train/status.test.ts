@@ -1,11 +1,11 @@
 /** `status` gives tickets the lander's states, from the runs in the lanes. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { problemsOf } from "../../../cli/output/status.ts";
+import { problemsOf } from "../../../../cli/output/status.ts";
 // `statusOf` loads these on demand, which simulated time would not wait for.
-import "../../../src/landing/reports/train-report.ts";
-import "../../../src/landing/reports/unconfirmed.ts";
-import { statusOf } from "../../../src/landing/reports/documents/status.ts";
+import "../../../../src/landing/reports/train-report.ts";
+import "../../../../src/landing/reports/unconfirmed.ts";
+import { statusOf } from "../../../../src/landing/reports/documents/status.ts";
 import { createFleet } from "./fleet.ts";
 import { RUN_MS } from "./machine.ts";
 

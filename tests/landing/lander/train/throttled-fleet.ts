@@ -1,12 +1,15 @@
 /** A simulated fleet whose host limits pushes. Each process has the real limiter, and every push is recorded. */
-import { AgentqError } from "../../../src/errors.ts";
-import { createRateLimiter } from "../../../src/git/transport/protocol/rate-limit.ts";
-import type { Origin, RefUpdate } from "../../../src/git/types.ts";
-import type { Result } from "../../../src/landing/queue/chain/messages.ts";
-import { DEFAULT_TTL_MS } from "../../../src/landing/queue/lease/lock.ts";
-import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
+import { AgentqError } from "../../../../src/errors.ts";
+import { createRateLimiter } from "../../../../src/git/transport/protocol/rate-limit.ts";
+import type { Origin, RefUpdate } from "../../../../src/git/types.ts";
+import type { Result } from "../../../../src/landing/queue/chain/messages.ts";
+import { DEFAULT_TTL_MS } from "../../../../src/landing/queue/lease/lock.ts";
+import { initialSettings } from "../../../../src/landing/setup/init/initial-settings.ts";
 import { createFleet } from "./fleet.ts";
-import { OutdatedPush, rulesForPush } from "../../../src/git/transport/protocol/repeated-push.ts";
+import {
+  OutdatedPush,
+  rulesForPush,
+} from "../../../../src/git/transport/protocol/repeated-push.ts";
 
 const [READ_MS, PUSH_MS, MINUTE] = [50, 300, 60_000];
 

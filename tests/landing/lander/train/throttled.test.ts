@@ -1,12 +1,12 @@
 /** A host that limits pushes delays the queue, and does nothing else to it. All times are virtual. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { size } from "../../helpers/size.ts";
+import { size } from "../../../helpers/size.ts";
 import { createThrottledFleet } from "./throttled-fleet.ts";
 import { join } from "node:path";
-import { landerLiveness } from "../../../src/landing/queue/lease/lander-liveness.ts";
-import { tempDir } from "../../helpers/git.ts";
-import { renewalAge } from "../../../src/landing/lander/train/claims.ts";
+import { landerLiveness } from "../../../../src/landing/queue/lease/lander-liveness.ts";
+import { tempDir } from "../../../helpers/git.ts";
+import { renewalAge } from "../../../../src/landing/lander/train/claims.ts";
 
 const MINUTE = 60_000;
 const SIX = ["a", "b", "c", "d", "e", "f"];

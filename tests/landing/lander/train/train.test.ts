@@ -1,8 +1,8 @@
 /** Batches, parallel runs and blame, one situation at a time, in simulated time. */
 import assert from "node:assert/strict";
 import { describe, test } from "node:test";
-import { MAX_LANE_BYTES } from "../../../src/landing/lander/train/lanes.ts";
-import { chainCommit } from "../chain-fixture.ts";
+import { MAX_LANE_BYTES } from "../../../../src/landing/lander/train/lanes.ts";
+import { chainCommit } from "../../chain-fixture.ts";
 import { BRANCH, createFleet, TTL } from "./fleet.ts";
 import { RUN_MS } from "./machine.ts";
 

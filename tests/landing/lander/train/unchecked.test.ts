@@ -1,8 +1,8 @@
 /** A ticket that no check reads lands ahead of the others, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { landingsOf } from "../../../src/landing/queue/chain/early.ts";
-import { size } from "../../helpers/size.ts";
+import { landingsOf } from "../../../../src/landing/queue/chain/early.ts";
+import { size } from "../../../helpers/size.ts";
 import { BRANCH, createFleet } from "./fleet.ts";
 import { checkedFiles, REQUIRED } from "./machine.ts";
 
