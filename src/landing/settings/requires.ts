@@ -1,6 +1,19 @@
 /**
  * `requires` in `agentq.json` stops older landers. It also turns on the stops and defaults that came
  * with that version, so that a project's scripts see no change until its owner raises the number.
+ *
+ * That number is the level. It has six sources, which can differ on purpose, so no value serves for all:
+ *
+ * | Source             | Read with                                  | It applies to                                                     |
+ * |--------------------|--------------------------------------------|-------------------------------------------------------------------|
+ * | Parsed settings    | `BranchConfig` of the tip                  | What landers decide, because they must all agree                  |
+ * | An admission       | `resolveRequirement`, once for a submit    | The stops of `submit`. Offline, it is what the clone last saw.    |
+ * | The origin         | `requirementOf`                            | Other commands that have the queue open; the clone may be behind  |
+ * | A task's record    | The `Task` itself                          | That task's hints and steps, which keep the level of its submit   |
+ * | A commit           | `requirementAt`, `requirementOfTree`       | A step that has the commit at hand, or asks about another branch  |
+ * | The working copy   | `requirementIn`, `requirementOfClone`      | A step that must not ask the origin, such as `commit`             |
+ *
+ * `resolveRequirement` and `requirementOf` are in call/requirement.ts, and the other functions in read-requirement.ts.
  */
 
 type Version = "0.4" | "0.5" | "0.6" | "0.7" | "0.8" | "0.9" | "0.11" | "0.12";

@@ -18,17 +18,18 @@ import {
 } from "./read-requirement.ts";
 import { isEnabled, type Requirement } from "./requires.ts";
 
+/** The flags are the capabilities of those names in requires.ts. */
 export interface GuardSettings extends SecretSettings {
-  readonly requires05: boolean;
-  readonly requires06: boolean;
-  readonly requires08: boolean;
+  readonly extendedGuard: boolean;
+  readonly agentAccidents: boolean;
+  readonly strayBytecode: boolean;
 }
 
 const settingsOf = (config: Requirement & { secrets: SecretSettings }): GuardSettings => ({
   ...config.secrets,
-  requires05: isEnabled(config, "extendedGuard"),
-  requires06: isEnabled(config, "agentAccidents"),
-  requires08: isEnabled(config, "strayBytecode"),
+  extendedGuard: isEnabled(config, "extendedGuard"),
+  agentAccidents: isEnabled(config, "agentAccidents"),
+  strayBytecode: isEnabled(config, "strayBytecode"),
 });
 
 /** Nobody knows what unreadable settings allow, and a publication cannot be undone. */
@@ -55,9 +56,9 @@ export function secretSettingsAt(
     guard: STRICTEST_FIRST.find((mode) => all.some(({ guard }) => guard === mode)) ?? "warn",
     allow: all.flatMap(({ allow }) => allow),
     variables: [...new Set(all.flatMap(({ variables }) => variables))],
-    requires05: all.some(({ requires05 }) => requires05),
-    requires06: all.some(({ requires06 }) => requires06),
-    requires08: all.some(({ requires08 }) => requires08),
+    extendedGuard: all.some(({ extendedGuard }) => extendedGuard),
+    agentAccidents: all.some(({ agentAccidents }) => agentAccidents),
+    strayBytecode: all.some(({ strayBytecode }) => strayBytecode),
   };
 }
 
@@ -71,6 +72,6 @@ export function secretSettingsIn(workTree: string): GuardSettings {
     // The file is unreadable or invalid, which submit reports.
     const strict = unreadable(requirementIn(workTree) ?? NO_REQUIREMENT);
     // Below 0.5, the defaults leave more files out of a commit than a refusing guard does.
-    return strict.requires05 ? strict : settingsOf(DEFAULT_CONFIG);
+    return strict.extendedGuard ? strict : settingsOf(DEFAULT_CONFIG);
   }
 }

@@ -1,21 +1,17 @@
 /** Finds out which version the branch requires. The origin's tip decides, because a clone may not have fetched an upgrade. */
-import { isAgentqError } from "../../../../errors.ts";
-import type { ObjectReader, Oid, Origin } from "../../../../git/types.ts";
-import { isReadOnly } from "../../../../platform/fs/read-only.ts";
-import type { Context } from "../../call/context.ts";
-import { type LandingSession, placeOfQueue } from "../../call/session.ts";
+import { isAgentqError } from "../../../errors.ts";
+import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
+import { isReadOnly } from "../../../platform/fs/read-only.ts";
+import type { Context } from "./context.ts";
+import { type LandingSession, placeOfQueue } from "./session.ts";
 import {
   NO_REQUIREMENT,
   requirementAt,
   UNKNOWN_REQUIREMENT,
-} from "../../../settings/read-requirement.ts";
-import {
-  NEWEST_WITH_STOPS,
-  type Requirement,
-  requiresAtLeast,
-} from "../../../settings/requires.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
-import { upstreamOf, type View } from "./clone-view.ts";
+} from "../../settings/read-requirement.ts";
+import { NEWEST_WITH_STOPS, type Requirement, requiresAtLeast } from "../../settings/requires.ts";
+import { orElse } from "../../clone/tasks/holdings.ts";
+import { upstreamOf, type View } from "./upstream.ts";
 
 /** The steps of one call ask about the same tip, which is fetched at most once. */
 const resolved = new WeakMap<Origin, { tip: Oid; requirement: Requirement | null }>();
@@ -75,7 +71,7 @@ async function readAtTip(
       if (keeps && isFull && !isReadOnly(clone.gitDir)) {
         await origin.fetch([tip], clone.objects, { signal: context.signal });
       }
-      const { peek } = await import("../../../../git/history/shallow-fetch.ts");
+      const { peek } = await import("../../../git/history/shallow-fetch.ts");
       requirement = await peek(origin, clone, read, context.signal);
     }
   } catch (error) {

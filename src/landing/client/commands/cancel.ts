@@ -13,7 +13,7 @@ import { openQueue } from "../../queue/chain/snapshot.ts";
 import { isEnabled } from "../../settings/requires.ts";
 import { documentOfResult, withWarnings } from "../../reports/documents/documents.ts";
 import type { CancelDocument, ResultDocument } from "../../reports/documents/schemas.ts";
-import { requirementOf } from "../submission/admit/requirement.ts";
+import { requirementOf } from "../call/requirement.ts";
 import { isOwnTicket } from "../submission/conclude/standing.ts";
 import { cancelIn, closeTask } from "../submission/deliver/cancel.ts";
 import { dependentsOfCancelled } from "../submission/deliver/dependents.ts";

@@ -15,7 +15,7 @@ import { stepFinder, withStep, withStepOfNew } from "../submission/conclude/step
 import { ledgerFrom, readerOf, withNewSnapshot } from "../submission/sharing/lookup.ts";
 import type { ResultEntry } from "../../queue/chain/chain.ts";
 import { isEnabled } from "../../settings/requires.ts";
-import { requirementOf } from "../submission/admit/requirement.ts";
+import { requirementOf } from "../call/requirement.ts";
 
 export const OPTIONS = z.object({
   /** False if `onResult` has no use for the detail `namesTask`, which costs a fetch without a clone. */

@@ -8,7 +8,7 @@ import { NO_TIP } from "../../queue/chain/messages.ts";
 import { recordsOf } from "../../lander/integrate/provenance/queue.ts";
 import type { TryDocument } from "../../setup/init/schemas.ts";
 import { copyUnpushed } from "../../setup/init/unpushed.ts";
-import { requirementOf } from "../submission/admit/requirement.ts";
+import { requirementOf } from "../call/requirement.ts";
 import { type SubmitRequest, termsOf } from "../../clone/enqueue/submit-request.ts";
 import type { Left, Refusal, Verified } from "../../lander/workspace/workspace.ts";
 import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";

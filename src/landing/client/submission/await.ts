@@ -9,7 +9,7 @@ import { isEnabled } from "../../settings/requires.ts";
 import type { DutyOptions } from "../../lander/loop/lander-options.ts";
 import { createLockReservation, type LockReservation } from "../../queue/lease/reservation.ts";
 import { charge } from "../../clone/outbox/wait-for-holder.ts";
-import { requirementOf } from "./admit/requirement.ts";
+import { requirementOf } from "../call/requirement.ts";
 import { relayWaiterWarnings } from "./background/warnings.ts";
 import { answerPromptly } from "./feedback/prompt-answer.ts";
 import type { OtherChange, UnconfirmedFailure } from "../../checks/runs/failure-notice.ts";

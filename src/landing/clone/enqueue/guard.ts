@@ -125,7 +125,7 @@ function guardTerms(
   settings: GuardSettings,
   onWarning: GuardOptions["onWarning"],
 ): void {
-  const mode = settings.requires05 ? settings.guard : "refuse";
+  const mode = settings.extendedGuard ? settings.guard : "refuse";
   if (mode === "off") return;
   for (const { id, problem, remedy } of secretTerms(request, settings)) {
     if (mode === "refuse") {

@@ -52,16 +52,16 @@ export interface Change {
   wasRejected(path: string): boolean;
 }
 
-/** The `requires` from which the guard has each category. */
+/** The capability with which the guard has each category. */
 const SINCE = {
   secret: null,
   dependencies: null,
-  link: "requires05",
-  size: "requires05",
-  private: "requires06",
-  placeholder: "requires06",
-  deletion: "requires06",
-  bytecode: "requires08",
+  link: "extendedGuard",
+  size: "extendedGuard",
+  private: "agentAccidents",
+  placeholder: "agentAccidents",
+  deletion: "agentAccidents",
+  bytecode: "strayBytecode",
 } as const;
 
 export type Category = keyof typeof SINCE;
@@ -92,7 +92,7 @@ const MIN_REJECTED_BYTES = MIB / 4;
 /** Whether the guard has this category under these settings. */
 export function isGuarded(
   category: Category,
-  settings: Readonly<Record<"requires05" | "requires06" | "requires08", boolean>>,
+  settings: Readonly<Record<"extendedGuard" | "agentAccidents" | "strayBytecode", boolean>>,
 ): boolean {
   const since = SINCE[category];
   return since === null || settings[since];

@@ -51,7 +51,7 @@ export function findAccidents(
 ): { leftOut: string[]; warnings: string[] } {
   if (added.length === 0) return { leftOut: [], warnings: [] };
   const settings = secretSettingsIn(workTree);
-  const { guard, allow, requires05 } = settings;
+  const { guard, allow, extendedGuard } = settings;
   const earlier = readLeftOut(gitDir);
   const isStaged = holder(staged);
   const suspects = suspectsIn({
@@ -75,11 +75,11 @@ export function findAccidents(
     if (accepts.includes(id) || named.some(selector([path]))) return false;
     if (category === "placeholder" && !mayBeWork) return true;
     const guardDecides = !discards &&
-      (requires05 || guard === "refuse" && isGuarded(category, settings));
+      (extendedGuard || guard === "refuse" && isGuarded(category, settings));
     if (guardDecides && isStaged(path)) return false;
     if (earlier.has(path)) return true;
     if (!cautious || category === "size") return false;
-    if (!requires05 && !mayBeMoved && credentialKind(path) !== null) return true;
+    if (!extendedGuard && !mayBeMoved && credentialKind(path) !== null) return true;
     return !(guardDecides && (mayBeWork || mayBeMoved || guard === "off"));
   }
 
@@ -96,7 +96,7 @@ export function findAccidents(
       const remedy = group[0]!.category === "placeholder" ? "" : " List it in .gitignore.";
       warnings.push(`left out ${listPaths(left)} (${kind}).${remedy}`);
     }
-    if (included.length === 0 || group[0]!.category === "size" && !requires05) continue;
+    if (included.length === 0 || group[0]!.category === "size" && !extendedGuard) continue;
     warnings.push(
       `the changes include ${listPaths(included)} (${kind}). Check that it belongs on the branch.`,
     );

@@ -4,7 +4,7 @@ import { followLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { type LandingSession, openSession } from "../../call/session.ts";
 import { isEnabled } from "../../../settings/requires.ts";
-import { requirementOf } from "../../submission/admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
 import { taskOfKey } from "./task-documents.ts";
 

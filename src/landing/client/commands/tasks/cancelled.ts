@@ -2,7 +2,7 @@
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { requirementOf } from "../../submission/admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { vetoOf } from "../../submission/sharing/objections.ts";
 import { markTask } from "../../../clone/tasks/events.ts";
 import {

@@ -6,7 +6,7 @@ import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { isEnabled } from "../../../settings/requires.ts";
-import { requirementOf } from "../../submission/admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
 import { mergeRivals } from "../../submission/resolution/merge-rivals.ts";
 import { entriesOf, mayLand, namesOfRivals } from "../../submission/resolution/rivals.ts";

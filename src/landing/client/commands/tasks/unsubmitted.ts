@@ -15,7 +15,7 @@ import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
 import { cloneHistory } from "../../../lander/integrate/provenance/reflog.ts";
 import { queuesBeside } from "../../../reports/worktrees/tasks.ts";
 import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
-import { requirementOf } from "../../submission/admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { labelIn, quoteTitle } from "../../../clone/tasks/naming.ts";
 import { type Draft, listDrafts } from "../../../clone/working-copy/switch/drafts.ts";

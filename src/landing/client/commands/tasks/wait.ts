@@ -18,7 +18,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
-import { requirementOf } from "../../submission/admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { relayWaiterWarnings } from "../../submission/background/warnings.ts";
 import { adviceOnOutdated } from "../../submission/conclude/follow-repair.ts";
 import { moveToNewestLanding, recoverUpdate } from "../../submission/conclude/update-clone.ts";

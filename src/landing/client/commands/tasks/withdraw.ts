@@ -8,7 +8,7 @@ import { WITHDRAWAL } from "../../../queue/chain/decisions.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { policyOf } from "../../submission/admit/clone-view.ts";
-import { requirementOf } from "../../submission/admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { cancelIn, closeTask } from "../../submission/deliver/cancel.ts";
 import { deliverOutbox } from "../../submission/deliver/saved.ts";
 import { noteWithdrawal, releaseRepair } from "../../submission/sharing/claims.ts";

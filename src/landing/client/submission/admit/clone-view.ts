@@ -2,30 +2,16 @@
 import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { isEnabled, type Requirement } from "../../../settings/requires.ts";
-import { leadsTo } from "../../../queue/objects/same-origin.ts";
 import type { Admission } from "./types.ts";
-import { holds, orElse } from "../../../clone/tasks/holdings.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
 import type { Situation } from "../../../clone/tasks/relate.ts";
 import { isForQueue, isOwn } from "../../../clone/outbox/matching.ts";
 import type { SubmissionRecord } from "../../../clone/outbox/submissions.ts";
 
-export type View = Pick<Admission, "context" | "place" | "session">;
+export { upstreamOf, type View } from "../../call/upstream.ts";
 
 export const contains = (context: Context, commit: Oid, ancestor: Oid): boolean =>
   holds(context.repository(), commit, ancestor);
-
-/** The newest commit of the origin's branch that the clone has. */
-export function upstreamOf({ context, place, session }: View): Oid | null {
-  const clone = context.repository();
-  const tip = session?.snapshot.tip;
-  if (tip && clone.objects.has(tip)) return tip;
-  const trackedBy = (remote: string): Oid | null =>
-    orElse(null, () => clone.refs.get(`refs/remotes/${remote}/${place.branch ?? "HEAD"}`));
-  return trackedBy(context.remote) ??
-    clone.config.subsections("remote").filter((name) => leadsTo(clone, name, place.url))
-      .map(trackedBy).find(Boolean) ??
-    null;
-}
 
 /** What the branch does with earlier work. */
 export function policyOf(branch: Requirement): Situation["policy"] {

@@ -10,7 +10,7 @@ import type { TaskClaim } from "../../../clone/tasks/claim.ts";
 import type { Attempt, Task } from "../../../clone/tasks/task.ts";
 import type { Stack } from "./stack.ts";
 
-/** Its `requires` comes from requirement.ts. */
+/** Its `requires` comes from call/requirement.ts. */
 export interface Admission extends Requirement {
   /** Its clone and remote are the submitter's, also when another clone delivers the submission. */
   readonly context: Context;

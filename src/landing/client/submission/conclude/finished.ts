@@ -21,7 +21,7 @@ import { concludeResult } from "./results.ts";
 import { updateClone } from "./update-clone.ts";
 import { taskWithAlternative } from "../resolution/follow.ts";
 import { isEnabled } from "../../../settings/requires.ts";
-import { requirementOf } from "../admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { taskState, unsettledRepairs } from "../../../clone/tasks/task.ts";
 

@@ -29,7 +29,7 @@ import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
 import { policyOf } from "../admit/clone-view.ts";
 import { isBlockedBy } from "../../../clone/tasks/alternatives.ts";
 import { stepAfterRefusal } from "../../../clone/tasks/refusal/table.ts";
-import { requirementOf } from "../admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { withNewSnapshot } from "../sharing/lookup.ts";
 import { offerToCombine } from "./combine.ts";
 import { ownFactsOf, recordOf, refusalFactsOf, stepFinder, withStep } from "./step.ts";

@@ -15,7 +15,7 @@ import { oldestTickets } from "../../../reports/documents/status.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue } from "../../call/session.ts";
 import { policyOf } from "../admit/clone-view.ts";
-import { requirementOf } from "../admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { cloneOf, dropCommand } from "./record-clone.ts";
 
 /** How many waiting tickets are examined. */

@@ -12,7 +12,7 @@ import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
 import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { isSame } from "../../../clone/outbox/matching.ts";
 import type { Outbox, SubmissionRecord } from "../../../clone/outbox/submissions.ts";
-import { resolveRequirement } from "../admit/requirement.ts";
+import { resolveRequirement } from "../../call/requirement.ts";
 import { deliverAsTask } from "./task.ts";
 import type { FlushDocument } from "../../../reports/documents/schemas.ts";
 import { beforePush } from "../../../clone/enqueue/before-push.ts";

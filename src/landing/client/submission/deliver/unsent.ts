@@ -13,7 +13,7 @@ import type { TaskStore } from "../../../clone/tasks/store.ts";
 import { isInQueue, lastTicket, type Task } from "../../../clone/tasks/task.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import { admit } from "../admit/mod.ts";
-import { resolveRequirement } from "../admit/requirement.ts";
+import { resolveRequirement } from "../../call/requirement.ts";
 import type { Admission } from "../admit/types.ts";
 import type { Pipeline, Prepared } from "../types.ts";
 import { ORIGIN_ERRORS } from "../../../../errors/origin.ts";

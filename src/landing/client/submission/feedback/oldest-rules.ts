@@ -11,7 +11,7 @@ import { orElse } from "../../../clone/tasks/holdings.ts";
 import { isOnBranch, lastTicket } from "../../../clone/tasks/task.ts";
 import { upstreamOf } from "../admit/clone-view.ts";
 import { branchesWith } from "../admit/other-branch.ts";
-import { requirementOf } from "../admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import type { Admitted } from "../admit/types.ts";
 
 /** The calls that have printed the hint. */

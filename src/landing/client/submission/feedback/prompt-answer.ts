@@ -8,7 +8,7 @@ import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import type { DutyOptions } from "../../../lander/loop/lander-options.ts";
 import { readControl } from "../../../queue/lease/control.ts";
-import { requirementOf } from "../admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { warnOfCaseClashesWithTip } from "../notices/name-case.ts";
 import type { Pipeline, Queued } from "../types.ts";
 

@@ -3,7 +3,7 @@ import type { AgentqError } from "../../../../errors.ts";
 import { assertBranchIsClear, offlineBranchWarnings } from "../../call/branch.ts";
 import { callerOf, type LandingSession, openSession, placeOfQueue } from "../../call/session.ts";
 import { createOutbox } from "../../../clone/outbox/submissions.ts";
-import { resolveRequirement } from "../admit/requirement.ts";
+import { resolveRequirement } from "../../call/requirement.ts";
 import type { Admission } from "../admit/types.ts";
 import { isUnreachable, placeAsSet } from "../deliver/offline.ts";
 import { withOutboxHint } from "../deliver/warnings.ts";

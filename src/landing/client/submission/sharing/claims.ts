@@ -12,7 +12,7 @@ import { describeTask, labelOf, ticketNumbers } from "../../../clone/tasks/namin
 import type { Task } from "../../../clone/tasks/task.ts";
 import { ELSEWHERE, isOrphaned, worktreeId } from "../../../clone/tasks/worktree-id.ts";
 import { nameOfUser } from "../../../clone/working-copy/identity.ts";
-import { requirementOf } from "../admit/requirement.ts";
+import { requirementOf } from "../../call/requirement.ts";
 import { ledgerFrom } from "./lookup.ts";
 
 const CLAIM_MS = 30 * 60_000;
