@@ -14,6 +14,14 @@ test("a lander does not bring back a branch that was renamed before the first la
     assert.equal(git(origin, "branch", "--list", "main"), "");
   }));
 
+test("--create-branch brings back a branch that was deleted while its ticket waited", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada("git push -q origin main:rel; save One one; agentq submit --branch rel --no-wait");
+    git(origin, "branch", "-D", "rel");
+    await ada("agentq submit --branch rel --create-branch");
+    assert.equal(git(origin, "show", "rel:one"), "One");
+  }));
+
 test("with rebase, docs do not overtake a task that edits their file and restores it", () =>
   withWorld(async ({ ada, ben, titles }) => {
     const verify = [{ run: "true", paths: ["**", "!*.md"] }];

@@ -99,7 +99,7 @@ for (
       await ada("echo corrected > one");
       const { outcome, hint, command } = await ada.json("wait --wait-timeout 0");
       assert.deepEqual([outcome, command], ["refused", null]);
-      assert.match(hint, /you have since edited one\./);
+      assert.match(hint, /uncommitted edits in one\./);
       await ada(new RegExp(`${choice} (.*)`).exec(hint)[1]);
       await ada("agentq wait --leave-unsubmitted; agentq flush; agentq land");
       assert.deepEqual([titles(), git(origin, "show", "main:one")], [["One"], landed]);

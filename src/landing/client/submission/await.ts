@@ -103,6 +103,7 @@ async function waitFor(pipeline: Pipeline, queued: Queued, waiter: Waiter): Prom
         },
         timeout: budget.left,
         background,
+        createsBranch: submitted?.request.createBranch,
         stopsAt(now) {
           isBranchGone = now.tip === null && snapshot.tip !== null;
           hasStopped = stopsAt?.(now, failure.doubt(), failure.suspects()) === true;

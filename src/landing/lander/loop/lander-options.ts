@@ -50,6 +50,8 @@ export interface ElectionOptions extends CommonOptions {
   readonly reservation?: LockReservation;
   /** Runs do not survive here, so other machines get some time to take each run first. */
   readonly deferRuns?: boolean;
+  /** The caller has asked for a missing branch to be created, whichever ticket comes first. */
+  readonly createsBranch?: boolean | undefined;
   /** Sees each train that this process assembles. */
   readonly onTrain?: FailureWatch["see"];
   /** Sees each action before it is performed. */

@@ -226,7 +226,7 @@ export function adviceOnUnsent(context: Context, task: Task): Advice {
     );
     const hint = [
       `${fact}: ${cause}`,
-      `It was not sent again, because you have since edited ${listPaths(edited)}.`,
+      `It was not sent again, because there are uncommitted edits in ${listPaths(edited)}.`,
       `If your edits correct it, finish them and run ${correct}`,
       `If they are other work, send it without them: ${retryCommand(task)}`,
       `To give it up, run ${giveUp}`,
