@@ -70,8 +70,8 @@ export async function observeBranch(
     : view.end && (view.end.why !== "until" || snapshot.unacked === 0 || control.paused)
     ? []
     : await recover(session, view, landed, signal);
-  const isMissing = tip === null && !session.options.createsBranch;
-  if (isMissing && unrecorded.length === 0 && !view.end && snapshot.unacked > 0) {
+  const mayBeGone = tip === null && !session.options.createsBranch;
+  if (mayBeGone && unrecorded.length === 0 && !view.end && snapshot.unacked > 0) {
     // Only a ticket that was queued for a missing branch may create it.
     const { message } = await queue.chains.find("queue", snapshot.queue!, snapshot.next, signal);
     if (message.agentq?.tip) return { state: "rewound", error: branchGone(queue, message) };
