@@ -56,9 +56,9 @@ for (const flag of FLAGS.filter((flag) => flag in values)) {
 const { seeds = 3, "first-seed": firstSeed = 1, parallel, batch } = flags;
 const { requires, layout = "own machines" } = values as { requires?: string; layout?: Layout };
 assert.match(
-  requires ?? "0.12",
-  /^0\.([3-9]|1[12])$/,
-  "--requires must be from 0.3 to 0.9, 0.11 or 0.12.",
+  requires ?? "0.13",
+  /^0\.([3-9]|1[1-3])$/,
+  "--requires must be from 0.3 to 0.9, or from 0.11 to 0.13.",
 );
 assert.ok(LAYOUTS.includes(layout), `--layout must be one of: ${LAYOUTS.join(", ")}.`);
 const SETTINGS = {

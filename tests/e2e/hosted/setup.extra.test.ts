@@ -63,7 +63,7 @@ for (const requires of ["0.4", "0.5"]) {
         "agentq.json",
         JSON.stringify({ requires, verify: { ...entry, expected: [] } }),
       );
-      assert.match((await runJson(agent, apply)).upgrade.patch, /^\+.*"0\.12"/m);
+      assert.match((await runJson(agent, apply)).upgrade.patch, /^\+.*"0\.13"/m);
     },
   );
 }

@@ -30,7 +30,7 @@ scenario(
           ["git mv .gitignore db/", "--no-wait", "db/.gitignore"],
           ["chmod +x db/schema", "--background", "db/schema"],
           ["sed -i 2d agentq.json", "", "agentq.json"],
-          [`sed -i 's/"0.12"/"0.5"/' agentq.json`, "", "agentq.json"],
+          [`sed -i 's/"0.13"/"0.5"/' agentq.json`, "", "agentq.json"],
         ]
       ) {
         await ada(edit);
@@ -44,7 +44,7 @@ scenario(
       await assertHeld(ada, `wait ${saved.ticket}`, ["db/saved"]);
 
       await ada(`${RESET}; save Old db/old`);
-      assert.match(await ada(`${releasedBinary("0.5.0")} submit`, 2), /requires agentq 0.12/);
+      assert.match(await ada(`${releasedBinary("0.5.0")} submit`, 2), /requires agentq 0.13/);
       await ada("agentq land");
       assert.equal(git(origin, "rev-parse", "main"), tip);
     }),

@@ -92,7 +92,7 @@ test("other work after a hard reset is new", () =>
 
 test("with the settings of 0.5, the commit lands as it is", () =>
   withWorld(async ({ ada, files }) => {
-    await ada(`sed -i 's/"0.12"/"0.5"/' agentq.json; git commit -qam Older; git push -q`);
+    await ada(`sed -i 's/"0.13"/"0.5"/' agentq.json; git commit -qam Older; git push -q`);
     await ada(`${LAND}; ${RECOMMIT}; agentq submit`);
     assert.deepEqual(files(), ["agentq.json", "leak", "next"]);
   }));

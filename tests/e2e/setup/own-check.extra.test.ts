@@ -22,7 +22,7 @@ const npmProject = (test: string): Record<string, string> => ({
   "test.js": 'require("tool");',
 });
 
-const NEWEST = { "agentq.json": '{"requires": "0.12"}' };
+const NEWEST = { "agentq.json": '{"requires": "0.13"}' };
 
 for (
   const [name, files, next] of [

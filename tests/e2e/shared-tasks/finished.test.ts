@@ -128,7 +128,7 @@ story("the hints land a task once the check's outage has ended", async ({ ada, f
 });
 
 story("under requires 0.5, giveUp discards an attempted fix", async ({ ada, files }) => {
-  await ada(`sed -i 's/"0.12"/"0.5"/' agentq.json; save Older; git push -q; save One one.c`);
+  await ada(`sed -i 's/"0.13"/"0.5"/' agentq.json; save Older; git push -q; save One one.c`);
   const { giveUp } = await ada.json("submit");
   await ada(`echo x > debug; ${giveUp}; echo 2 > two; agentq submit -m Two`);
   assert.deepEqual(files(), ["agentq.json", "two"]);

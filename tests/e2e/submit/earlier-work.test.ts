@@ -116,7 +116,7 @@ test("a repeated -m matches the whole subject, as it was given to a commit hook"
 
 test("a branch that does not require 0.5 only warns", () =>
   withWorld(async ({ ada }) => {
-    await ada(`sed -i 's/"0.12"/"0.4"/' agentq.json; save Settings; git push; ${CANCELLED}`);
+    await ada(`sed -i 's/"0.13"/"0.4"/' agentq.json; save Settings; git push; ${CANCELLED}`);
     assert.match(await ada("save Grammar docs; agentq submit"), /also landed \w+ of ticket 0/);
   }));
 

@@ -67,7 +67,7 @@ test("a fix that was branched from a release is offered that branch first", () =
 
 test("with older settings nothing is asked, and --merge is refused", () =>
   withWorld(async ({ ada, ben }) => {
-    await ada(`${setting('"0.12"', '"0.5"')}; save Topic topic; git push origin HEAD:topic`);
+    await ada(`${setting('"0.13"', '"0.5"')}; save Topic topic; git push origin HEAD:topic`);
     await ben("git fetch; git merge origin/topic");
     assert.equal((await ben.json("submit --merge")).error.code, "config-invalid");
     await ben("agentq submit");

@@ -29,7 +29,7 @@ export function initialSettings(
   isChosen: boolean,
 ): InitialSettings {
   const { requires: _, ...project } = projectSettings(detected, hosted, isChosen);
-  return { requires: "0.12", ...project, ...RECOMMENDED };
+  return { requires: "0.13", ...project, ...RECOMMENDED };
 }
 
 function projectSettings(
