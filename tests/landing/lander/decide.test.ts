@@ -139,6 +139,7 @@ const TABLE = [
   ["no run starts beside another container's on a full host", { ...TAKEN, own: 1 }, besideRun("full"), CPUS],
   ["nor before the load is known", { ...TAKEN, own: 1 }, besideRun("unknown"), "sleep waiting for the tickets ahead"],
   ["nor beside a run that is only presumed", { ...TAKEN, own: 1 }, shared({ places: FOUR, host: { load: "full", presumed: 0 } }), CPUS],
+  ["nor for the front, if that run's pass would count for it", { ...TAKEN, own: 0 }, besideRun("full", 3, { facts: [{ ...fact(3, 3, "there"), subject: { first: 3, last: 3, coversFrom: 0, checks: ["test"] } }] }), CPUS],
   ["but it does on idle CPUs", { ...TAKEN, own: 1 }, besideRun("free"), "post, start 1-3"],
   ["the front gets its run on a full host", { ...TAKEN, own: 0 }, besideRun("full", 3), "post, start 0-2"],
   ["and so does an urgent ticket", TAKEN, shared({ places: [place(3)], isUrgent: true, others: [fact(0, 0, "there")], host: { load: "full" } }), "post, start 3-3"],

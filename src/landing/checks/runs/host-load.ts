@@ -25,8 +25,8 @@ export interface HostLoad {
 const SAMPLE_MS = 250;
 /** Starting a program can fill the CPUs for less than this. */
 const LASTING_MS = 1000;
-/** The load is averaged over this time, because a check pauses between its commands. */
-const WINDOW_MS = 2000;
+/** The CPUs must also have been free on average over this time, because a run pauses between its commands and probes. */
+const WINDOW_MS = 8000;
 
 /** Undefined where the load cannot be read. */
 export function watchHostLoad(): HostLoad | undefined {
@@ -42,7 +42,8 @@ export function watchHostLoad(): HostLoad | undefined {
     samples = samples.slice(Math.max(0, samples.findLastIndex((one) => one.at <= at - WINDOW_MS)));
     const first = samples[0]!;
     if (at - first.at < SAMPLE_MS) return "unknown";
-    if (!wereCpusFull(first, times)) return "free";
+    const latest = samples.findLast((one) => one.at <= at - LASTING_MS) ?? first;
+    if (!wereCpusFull(first, times) && !wereCpusFull(latest, times)) return "free";
     if (at - first.at < LASTING_MS) return "unknown";
     lastFullAt = at;
     return "full";

@@ -8,7 +8,7 @@ import {
 } from "../../../platform/process/cpu-load.ts";
 
 export interface RunLoad {
-  /** The CPUs have been full for at least half of the run so far. */
+  /** The CPUs have been full for at least half of the run so far, and its checks have not mostly waited. */
   wasHostFull(): boolean;
   /** A sentence for the report of a failure, if other work has competed for the CPUs. */
   caveat(): string | null;
@@ -25,7 +25,7 @@ const OWN_SHARE = 3 / 4;
 
 /**
  * @param isChecking false during `setup`, in which a download looks like waiting and a build follows
- * @param onWaiting called when the checks have begun to wait at most looks on a full host, and when that has ended
+ * @param onWaiting called when the checks begin to mostly wait on a full host, and when that ends
  */
 export function watchRunLoad(
   isChecking: () => boolean,
@@ -44,18 +44,18 @@ export function watchRunLoad(
     looks.all++;
     if (!wereCpusFull(before, last)) return;
     looks.full++;
-    if (!onWaiting || !isChecking()) return;
+    if (!isChecking()) return;
     looks[hasRunnableDescendant() ? "runnable" : "waiting"]++;
     const waits = looks.waiting >= MIN_LOOKS && looks.waiting > looks.runnable;
-    if (waits !== mostlyWaits) onWaiting(waits);
+    if (waits !== mostlyWaits) onWaiting?.(waits);
     mostlyWaits = waits;
   }, LOOK_MS);
 
-  const wasHostFull = (): boolean => looks.full >= Math.max(MIN_LOOKS, looks.all / 2);
+  const wasMostlyFull = (): boolean => looks.full >= Math.max(MIN_LOOKS, looks.all / 2);
   return {
-    wasHostFull,
+    wasHostFull: () => wasMostlyFull() && !mostlyWaits,
     caveat() {
-      if (!wasHostFull() && looks.full * LOOK_MS < HARMFUL_MS) return null;
+      if (!wasMostlyFull() && looks.full * LOOK_MS < HARMFUL_MS) return null;
       const busyTicks = last.total - last.idle - (first.total - first.idle);
       if (ticksOfExitedChildren() - ticksBefore >= busyTicks * OWN_SHARE) return null;
       return `the host's CPUs were full for ${

@@ -98,7 +98,7 @@ export interface RunVerdict {
   readonly failedTests?: readonly string[];
   /** The log reports a busy port or a refused connection, which may be the state of the machine. */
   readonly hasPortError?: boolean;
-  /** The host's CPUs were full for most of the run. */
+  /** The host's CPUs were full for most of the run, and its checks needed them. */
   readonly wasHostFull?: boolean;
   /** Checks were not run, because they had passed in `agentq try`. That says nothing about the machine now. */
   readonly reused?: boolean;

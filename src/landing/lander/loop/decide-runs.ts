@@ -234,7 +234,7 @@ function choose(
     isGraceOver: quietMs >= graceMs,
     retries: work.config.retries,
     keepsCaches: isEnabled(work.config, "warmRetries"),
-    isAlone: !isShared || machine.isAlone,
+    isAlone: !isShared || machine.isAlone || work.isOverloaded === true,
     parallel: work.config.parallel,
     mayRetryOwn: (failure) => retryDelay(view, work, failure) <= 0,
     mayRetryForSubmitter: (failure) =>
@@ -286,6 +286,8 @@ function wait(view: View, work: Work, { left }: Front, lacks?: "slot" | "cpus"):
   const here = running.filter(({ local }) => local);
   const isLeft = left && lock.state !== "taken" && !(machine.cannotPublish && running.length > 0);
   const isMoving = running.some((fact) => covers(fact, first));
+  // A new run soon says if it mostly waits.
+  const mayHearOfWaiting = lacksCpus !== undefined && view.now < lacksCpus.from + 2 * graceMs;
   const sleep: Action & { do: "sleep" } = {
     do: "sleep",
     turn: isLeft
@@ -293,7 +295,7 @@ function wait(view: View, work: Work, { left }: Front, lacks?: "slot" | "cpus"):
       : describeWait(view, work, here, lacksSlot, lacksCpus),
     lacksSlot,
     ...(lacksCpus && { lacksCpus }),
-    isCalm: mode === "shared" && own !== undefined && isMoving && !lacksCpus &&
+    isCalm: mode === "shared" && own !== undefined && isMoving && !mayHearOfWaiting &&
       !train.facts.some((fact) => !isRunning(fact) && covers(fact, own)),
     atMostMs: Math.min(
       work.isUrgent && lacksSlot ? URGENT_POLL_MS : Infinity,

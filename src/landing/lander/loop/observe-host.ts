@@ -1,25 +1,22 @@
 /** Observes the CPUs that this machine shares with other containers. */
-import type { TicketEntry } from "../../queue/chain/chain.ts";
 import type { Runner } from "../../checks/runs/types.ts";
-import type { Fact } from "../train/facts.ts";
-import { neighboursOn, type SharedHost } from "../train/shared-host.ts";
+import type { Recent } from "../train/recent.ts";
+import { type HostSource, neighboursOn, type SharedHost } from "../train/shared-host.ts";
 
 export interface ObservedHost {
   /** Undefined unless another container's run needs the CPUs. */
   readonly host?: SharedHost | undefined;
-  /** Such a run has lately filled them. Every container would make the runs that have no claim, so none does. */
+  /**
+   * The queue's runs have lately filled CPUs that several containers share. These then plan as one machine, and skip the
+   * runs that have no claim, because each of them would make those.
+   */
   readonly isOverloaded: boolean;
 }
 
 export async function observeHost(
   runner: Runner,
-  queue: {
-    readonly facts: readonly Fact[];
-    readonly tickets: readonly TicketEntry[];
-    readonly now: number;
-    readonly claimMs: number;
-    readonly passMs: number;
-  },
+  queue: Omit<HostSource, "kernel" | "isSubmittedHere">,
+  { sites = [] }: Recent,
 ): Promise<ObservedHost> {
   const { load } = runner;
   if (load === undefined) return { isOverloaded: false };
@@ -29,5 +26,13 @@ export async function observeHost(
     isSubmittedHere: (ticket) => runner.isSubmittedHere(ticket),
   });
   const host = neighbours ? { ...neighbours, load: load.since(neighbours.from) } : undefined;
-  return { host, isOverloaded: queue.now - load.lastFullAt() < queue.passMs };
+  const isShared = [...sites, ...queue.facts]
+    .some(({ site, kernel }) => kernel === load.kernel && site !== runner.site);
+  const wasFull = queue.facts.some(({ kernel, verdict }) =>
+    kernel === load.kernel && verdict?.wasHostFull
+  );
+  return {
+    host,
+    isOverloaded: isShared && wasFull || queue.now - load.lastFullAt() < queue.passMs,
+  };
 }

@@ -93,8 +93,9 @@ export async function observeWork(
   const { probes = [], flakes = [], passMs } = known;
   const isRemote = queue.chains.isRemote();
   const graceMs = Math.min(ttl / 2, isRemote ? GRACE_MS.network : GRACE_MS.disk);
+  const onHost = { facts, probes, tickets, passMs, now: clock.wall(), claimMs: 2 * graceMs };
   const { host, isOverloaded } = isShared
-    ? await observeHost(runner, { facts, tickets, now: clock.wall(), claimMs: 2 * graceMs, passMs })
+    ? await observeHost(runner, onHost, recent)
     : { host: undefined, isOverloaded: false };
   const hasOwnMachine = own !== undefined && !local.hasNeighbours() && !isOverloaded;
   const crowd = isEnabled(config, "screening") && isShared && !isUrgent && hasOwnMachine
@@ -160,6 +161,7 @@ export async function observeWork(
     passMs: usesLengths && !isHosted ? passMs : undefined,
     crowd,
     host,
+    isOverloaded,
     isMovedByHost: isHosted && Boolean(session.host?.branch.publisher),
     ...isShared
       ? { unposted: known.unposted, unclaimed: known.unclaimed, abandoned: known.abandoned }

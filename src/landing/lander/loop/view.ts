@@ -91,6 +91,8 @@ export interface Work extends Known {
   readonly crowd: Crowd | null;
   /** Set while another container's run needs the CPUs of this host. */
   readonly host?: SharedHost | undefined;
+  /** See `ObservedHost`. */
+  readonly isOverloaded?: boolean;
   /** Why the first ticket could not be merged, or has to be given up (`isFinal`). */
   readonly trouble: {
     readonly ticket: TicketEntry;

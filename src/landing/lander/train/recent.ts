@@ -12,7 +12,7 @@ export interface Recent {
   /** How long an early probe takes, if one was recorded. */
   readonly probeMs?: number | undefined;
   /** The last two sites whose runs decided a ticket, newest first, with the time of that result. */
-  readonly sites?: { site: string; at: number }[] | undefined;
+  readonly sites?: { site: string; at: number; kernel?: string | undefined }[] | undefined;
 }
 
 /** The weight of the newest ticket in `failureRate`. */
@@ -36,7 +36,8 @@ export function recentAfter(before: Recent, result: Result): Recent {
   const { run, endedAt: at = 0 } = result.agentq ?? {};
   const site = run?.site ?? run?.machine;
   const others = before.sites?.filter((one) => one.site !== site) ?? [];
-  const sites = site === undefined ? others : [{ site, at }, ...others].slice(0, 2);
+  const kernel = run?.kernel && { kernel: run.kernel };
+  const sites = site === undefined ? others : [{ site, at, ...kernel }, ...others].slice(0, 2);
   const figures = figuresAfter(before, result);
   const probeMs = probeMsAfter(before, result, figures.runMs);
   return { ...figures, ...(probeMs > 0 && { probeMs }), ...(sites.length > 0 && { sites }) };

@@ -10,6 +10,7 @@ import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
 import type { Load } from "../../checks/runs/host-load.ts";
 import type { Span } from "./cars.ts";
 import { covers, type Fact, isRunning } from "./facts.ts";
+import { failedFiles, MAX_COST } from "./probes.ts";
 import { isEarlyProbe, isProbe } from "./run-kind.ts";
 import { isOpen, type Train } from "./train.ts";
 
@@ -17,7 +18,7 @@ import { isOpen, type Train } from "./train.ts";
 export interface Neighbours {
   /** The wall time from which the load of all of them shows. */
   readonly from: number;
-  /** The first ticket, if its run is only presumed. */
+  /** The first ticket, if it has a run without a claim. */
   readonly presumed?: number | undefined;
 }
 
@@ -28,7 +29,9 @@ export interface SharedHost extends Neighbours {
 export interface HostSource {
   readonly kernel: string;
   readonly facts: readonly Fact[];
+  readonly probes: readonly Fact[];
   readonly tickets: readonly TicketEntry[];
+  readonly passMs: number;
   readonly now: number;
   /** How long a submitter may take to claim its ticket's run, once a second ticket has come. */
   readonly claimMs: number;
@@ -40,25 +43,39 @@ const RAMP_MS = 1500;
 
 /** Null if there are none. One kernel has one clock, but it can be set back, and a future time must hold nothing up. */
 export async function neighboursOn(source: HostSource): Promise<Neighbours | null> {
-  const { kernel, facts, now } = source;
-  const presumed = await presumedRun(source);
-  const starts = facts
-    .filter((fact) => isRunning(fact) && !fact.local && fact.kernel === kernel && !fact.mostlyWaits)
-    .map(({ startedAt }) => startedAt)
-    .concat(presumed?.message.agentq?.submittedAt ?? [])
-    .filter((at) => at <= now);
-  if (starts.length === 0) return null;
-  return { from: Math.max(...starts) + RAMP_MS, presumed: presumed && numberOf(presumed) };
+  const { kernel, facts, tickets: [first], now } = source;
+  const others = facts.filter((fact) => !fact.local && fact.kernel === kernel && fact.at <= now);
+  const claimed = others.filter((fact) => isRunning(fact) && !fact.mostlyWaits)
+    .map(({ startedAt }) => startedAt + RAMP_MS);
+  const unclaimed = [...await submittersRun(source), ...probesAfter(others, source)];
+  if (claimed.length + unclaimed.length === 0) return null;
+  const presumed = first && unclaimed.length > 0 ? numberOf(first) : undefined;
+  return { from: Math.max(...claimed, ...unclaimed), presumed };
 }
 
 /** The submitter of a lone ticket starts its run before the claim, or makes none until it sees a second ticket. */
-async function presumedRun(source: HostSource): Promise<TicketEntry | undefined> {
+async function submittersRun(source: HostSource): Promise<number[]> {
   const { kernel, facts, tickets: [first, second], now, claimMs } = source;
-  if (first?.message.agentq?.kernel !== kernel) return undefined;
+  if (first?.message.agentq?.kernel !== kernel) return [];
   const age = now - (second?.message.agentq?.submittedAt ?? 0);
   const isUnclaimed = !facts.some((fact) => covers(fact, numberOf(first)));
-  const isPresumed = isUnclaimed && age >= 0 && age < claimMs;
-  return isPresumed && !await source.isSubmittedHere(first) ? first : undefined;
+  if (!isUnclaimed || age < 0 || age >= claimMs || await source.isSubmittedHere(first)) return [];
+  return [Math.min(now, first.message.agentq.submittedAt) + RAMP_MS];
+}
+
+/**
+ * Probes have no claim, and are too short for their load to show. Their answer decides which run is worth the CPUs.
+ * So a failure on a full host counts as a run until its machine has had the time to probe it and to claim the next one.
+ */
+function probesAfter(others: readonly Fact[], source: HostSource): number[] {
+  const { probes, now, passMs, claimMs } = source;
+  return others.filter((fact) => fact.verdict?.wasHostFull && failedFiles(fact).length > 0)
+    .flatMap(({ machine, at }) => {
+      const isLater = (one: Fact): boolean => one.machine === machine && one.startedAt >= at;
+      const answeredAt = probes.find(isLater)?.at ?? Infinity;
+      const end = Math.min(answeredAt, at + passMs * MAX_COST) + claimMs;
+      return end > now && !others.some(isLater) ? [end] : [];
+    });
 }
 
 /** Whether a run has to wait for the host's CPUs. */
@@ -75,5 +92,7 @@ export function mustWaitForCpus(
   const front = train.places.find(isOpen)?.car.number;
   if (front === undefined || span.subject.first > front) return true;
   return host.presumed === front ||
-    train.facts.some((fact) => isRunning(fact) && covers(fact, front));
+    train.facts.filter(isRunning).some(({ subject: { first, coversFrom = first, last } }) =>
+      coversFrom <= front && front <= last
+    );
 }

@@ -213,7 +213,7 @@ export const resultSchema = z.looseObject({
         id: text,
         machine: text,
         site: z.optional(text),
-        /** The same for all containers of a host, and whether its CPUs were full for most of the run. */
+        /** The same for all containers of a host, and whether the run needed CPUs that were mostly full. */
         kernel: z.optional(text),
         wasHostFull: z.optional(z.boolean()),
         commit: oid,
@@ -256,7 +256,7 @@ export const resultSchema = z.looseObject({
         runMs: number,
         failureRate: number,
         probeMs: z.optional(number),
-        sites: z.optional(z.array(z.object({ site: z.string(), at: number }))),
+        sites: z.optional(z.array(z.object({ site: text, at: number, kernel: z.optional(text) }))),
       }),
     ),
     ...lists,

@@ -6,12 +6,24 @@ import { neighboursOn } from "../../../../src/landing/lander/train/shared-host.t
 import { wereCpusFull } from "../../../../src/platform/process/cpu-load.ts";
 
 const claim = (startedAt, more = {}) => (
-  { kernel: "ours", subject: { first: 0, last: 0 }, startedAt, verdict: null, ...more }
+  {
+    kernel: "ours",
+    subject: { first: 0, last: 0 },
+    startedAt,
+    at: startedAt,
+    verdict: null,
+    ...more,
+  }
 );
 const ticket = (number, submittedAt, kernel = "ours") => (
   { message: { ticket: number, agentq: { submittedAt, kernel } } }
 );
 const NOW = 100_000;
+const failure = (at, verdict = {}) =>
+  claim(0, {
+    at,
+    verdict: { failed: {}, wasHostFull: true, failedTests: ["a.test.js"], ...verdict },
+  });
 const PAIR = [ticket(0, 50_000), ticket(1, NOW - 1000)];
 
 // deno-fmt-ignore
@@ -23,6 +35,12 @@ const NEIGHBOURS = [
   ["a run that mostly waits", { facts: [claim(0, { mostlyWaits: true })] }, null],
   ["a run that has ended", { facts: [claim(0, { verdict: {} })] }, null],
   ["a claim from before the clock was set back", { facts: [claim(NOW + 1)] }, null],
+  ["a failure holds the host for its probes", { facts: [failure(NOW)], tickets: [PAIR[0]] }, [NOW + 16_000, 0]],
+  ["and a moment longer once one has answered", { facts: [failure(NOW - 9)], probes: [claim(NOW)] }, [NOW + 6000, undefined]],
+  ["until its machine has claimed a run", { facts: [failure(NOW - 9), claim(NOW)] }, [NOW + 1500, undefined]],
+  ["or their time is over", { facts: [failure(NOW - 16_000)] }, null],
+  ["but not if it left CPUs idle", { facts: [failure(NOW, { wasHostFull: undefined })] }, null],
+  ["or names no file", { facts: [failure(NOW, { failedTests: [] })] }, null],
   ["a first ticket from this host is presumed to run", { tickets: PAIR }, [51_500, 0]],
   ["but not after its submitter has had time to claim it", { tickets: [PAIR[0], ticket(1, NOW - 6000)] }, null],
   ["nor if it is alone", { tickets: [ticket(0, NOW)] }, null],
@@ -34,7 +52,15 @@ const NEIGHBOURS = [
 for (const [name, source, expected] of NEIGHBOURS) {
   test(name, async () => {
     const found = await neighboursOn({
-      ...{ kernel: "ours", facts: [], tickets: [], now: NOW, claimMs: 6000 },
+      ...{
+        kernel: "ours",
+        facts: [],
+        probes: [],
+        tickets: [],
+        passMs: 30_000,
+        now: NOW,
+        claimMs: 6000,
+      },
       isSubmittedHere: async () => false,
       ...source,
     });
