@@ -3,7 +3,6 @@ import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { requirementOf } from "../../call/requirement.ts";
-import { vetoOf } from "../../submission/sharing/objections.ts";
 import { markTask } from "../../../clone/tasks/events.ts";
 import {
   hasUnseenRefusal,
@@ -13,15 +12,6 @@ import {
   type Task,
 } from "../../../clone/tasks/task.ts";
 import { ownTasks } from "./find.ts";
-import type { WaitDocument } from "./schemas.ts";
-
-/** Null if the worktree has no such task. */
-export function adviceOnCancelled(context: Context): Pick<WaitDocument, "hint" | "command"> | null {
-  const task = ownTasks(context).find(isUnacknowledged);
-  if (task === undefined) return null;
-  const { message, hint, details } = vetoOf(task);
-  return { hint: `${message}\n${hint}`, command: String(details!.command) };
-}
 
 /** @param isLeft by default, those whose cancellation the agent has been shown */
 export async function acknowledgeCancelled(

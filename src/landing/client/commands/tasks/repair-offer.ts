@@ -2,20 +2,18 @@
 import { spell } from "../../../../advice/spell.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { isEnabled } from "../../../settings/requires.ts";
 import { collidingAmong } from "../../../checks/runs/failure-notice.ts";
-import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { updateTicket } from "../../../clone/tasks/events.ts";
 import { labelOf, quoteTitle, wordsFor } from "../../../clone/tasks/naming.ts";
-import { lastTicket, type Task } from "../../../clone/tasks/task.ts";
+import { lastTicket } from "../../../clone/tasks/task.ts";
 import { ANY_BRANCH } from "./find.ts";
 import type { WaitDocument } from "./schemas.ts";
+import type { Ending } from "./wait/view.ts";
 
 /** Notes the offer in the task's record, where `reopen --with` finds the tickets to merge. */
 export async function offerRepair(
   context: Context,
-  task: Task,
-  { changedMeanwhile }: ResultDocument,
+  { task, result: { changedMeanwhile }, next }: Extract<Ending, { do: "offer-repair" }>,
   waitAgain: string,
 ): Promise<Pick<WaitDocument, "hint" | "command">> {
   const others = collidingAmong(changedMeanwhile);
@@ -28,12 +26,13 @@ export async function offerRepair(
   const step = `To repair ${labelOf(task)} now, run ${command}`;
   if (rival === undefined) return { hint: step, command };
   const names = others.map((one) => `task ${one.task} ${quoteTitle(one.title)}`).join(" and ");
-  // While a task ahead has not landed, a plain `reopen` shows nothing to fix.
-  const older = rival.ticket < lastTicket(task).ticket!
-    ? waitAgain
-    : spell("reopen", ANY_BRANCH, ...wordsFor(task));
+  const commands = {
+    "repair": command,
+    "plain-reopen": spell("reopen", ANY_BRANCH, ...wordsFor(task)),
+    "wait": waitAgain,
+  };
   return {
     hint: `${labelOf(task)} fails together with ${names}.\n${step}`,
-    command: isEnabled(task, "repairOnTop") ? command : older,
+    command: commands[next],
   };
 }

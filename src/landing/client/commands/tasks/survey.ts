@@ -1,4 +1,4 @@
-/** Reads what `wait` has to know about one queue, and queues the tasks again that need nothing else. */
+/** Reads what `wait` has to know about one queue. */
 import type { Call } from "../../call/options.ts";
 import { cloneHere, type LandingSession, outboxOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -8,7 +8,6 @@ import { isBehindGap, type Result } from "../../../queue/chain/messages.ts";
 import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
 import { isOwn } from "../../../clone/outbox/matching.ts";
 import type { SubmissionRecord } from "../../../clone/outbox/record.ts";
-import { requeue } from "../../submission/requeue.ts";
 import { rivalClaim } from "../../submission/sharing/claims.ts";
 import { failedRevertsAmong } from "../../submission/sharing/failed-reverts.ts";
 import { taskQueueOf } from "../../../clone/tasks/events.ts";
@@ -25,25 +24,20 @@ import {
   unsettledRepairs,
 } from "../../../clone/tasks/task.ts";
 import { noteRequirement } from "./cancelled.ts";
-import { callOn, followedTasks, ownTasks, queueKey, withQueueFlags, worktreeName } from "./find.ts";
+import { followedTasks, ownTasks, type QueueAddress, queueKey, worktreeName } from "./find.ts";
 import { nextStep, type QueueFacts, type Step } from "../../../clone/tasks/next-step.ts";
 import { openTaskQueue } from "./withdraw.ts";
 import { hasLostBranch } from "../../../clone/tasks/renamed.ts";
-
-export interface Item {
-  /** Null for a submission without a task, such as one from an earlier release. */
-  readonly task: Task | null;
-  readonly ticket: number | null;
-  readonly step: Step;
-  /** Its default branch was renamed or deleted. */
-  readonly mustMove?: boolean;
-}
+import type { Item } from "./wait/view.ts";
 
 export interface Survey extends Pick<QueueFacts, "urgent"> {
+  readonly address: QueueAddress;
   readonly call: Call<unknown>;
   readonly session: LandingSession;
   /** In the order of their tickets. A landing that has not been reported is one to `tell`. */
   readonly items: readonly Item[];
+  /** One machine alone has found the tip broken, and no repair waits. */
+  readonly isStranded: boolean;
 }
 
 /** How many waiting tickets are searched for an urgent one. */
@@ -70,42 +64,17 @@ async function looseRecords(context: Call<unknown>): Promise<SubmissionRecord[]>
   );
 }
 
-/** Returns a function that surveys each queue in which the worktree has work. Another process may add one at any time. */
-export function createSurveyor(
-  context: Call<unknown>,
-  msLeft: () => number,
-  runsChecks: boolean,
-): () => Promise<Survey[]> {
-  const calls = new Map<string, Call<unknown>>();
-  const tried = new Set<string>();
-  return async () => {
-    // Somebody may have revived a cancelled task.
-    const cancelled = ownTasks(context).filter(isUnacknowledged);
-    const pending = [...pendingTasks(context), ...cancelled, ...await looseRecords(context)];
-    const surveys: Survey[] = [];
-    for (const [key, queue] of new Map(pending.map((one) => [queueKey(one), one]))) {
-      const call = calls.get(key) ??
-        Object.assign(callOn(context, queue), { rateLimitWaitMs: msLeft() });
-      calls.set(key, call);
-      const survey = await withQueueFlags(call, () => surveyQueue(call, key, tried, runsChecks));
-      // Two names may lead to one queue.
-      const known = surveys.flatMap(({ items }) => items.flatMap(({ task }) => task?.name ?? []));
-      surveys.push({
-        ...survey,
-        items: survey.items.filter(({ task }) => !task || !known.includes(task.name)),
-      });
-    }
-    return surveys;
-  };
+/** The queues in which the worktree has work. Another process may add one at any time. */
+export async function pendingQueues(context: Call<unknown>): Promise<QueueAddress[]> {
+  // Somebody may have revived a cancelled task.
+  const cancelled = ownTasks(context).filter(isUnacknowledged);
+  const pending = [...pendingTasks(context), ...cancelled, ...await looseRecords(context)];
+  return [...new Map(pending.map((one) => [queueKey(one), one])).values()];
 }
 
-/** @param tried the tickets that this call has tried to queue again, as `task:ticket` */
-async function surveyQueue(
-  call: Call<unknown>,
-  key: string,
-  tried: Set<string>,
-  runsChecks: boolean,
-): Promise<Survey> {
+/** Opening the queue also sends its saved submissions, and brings the tasks' records up to date. */
+export async function surveyQueue(call: Call<unknown>, address: QueueAddress): Promise<Survey> {
+  const key = queueKey(address);
   const session = await openTaskQueue(call);
   const place = taskQueueOf(session.queue);
   const tasks = pendingTasks(call).filter((task) =>
@@ -113,14 +82,10 @@ async function surveyQueue(
   );
   await noteRequirement(call, session, tasks);
   const facts = await readFacts(call, session, tasks);
-  const isStranded = [...facts.refusals.values()].some(({ tip, agentq }) =>
-    tip === facts.tip && agentq?.broken?.failedOn.length === 1
-  );
-  if (runsChecks && isStranded && facts.urgent === undefined) {
-    const { requeueReady } = await import("../../submission/sharing/ready.ts");
-    const queued = await requeueReady(call, session, { runsChecks, onlyDoubted: true });
-    if (queued > 0) return await surveyQueue(call, key, tried, false);
-  }
+  const isStranded = facts.urgent === undefined &&
+    [...facts.refusals.values()].some(({ tip, agentq }) =>
+      tip === facts.tip && agentq?.broken?.failedOn.length === 1
+    );
   const items: Item[] = [];
   for (const task of tasks) {
     const { ticket } = lastTicket(task);
@@ -129,12 +94,6 @@ async function surveyQueue(
       continue;
     }
     const step: Step = isOpen(task) ? nextStep(task, facts) : { do: "tell" };
-    const attempt = `${task.name}:${ticket}`;
-    if (step.do === "requeue" && !tried.has(attempt)) {
-      tried.add(attempt);
-      await requeue(call, session, [task]);
-      return await surveyQueue(call, key, tried, runsChecks);
-    }
     items.push({ task, ticket, step });
   }
   for (
@@ -144,8 +103,10 @@ async function surveyQueue(
     items.push({ task: null, ticket, step: { do: isWaiting ? "follow" : "tell" } });
   }
   return {
+    address,
     call,
     session,
+    isStranded,
     urgent: facts.urgent,
     items: items.sort((a, b) => (a.ticket ?? -1) - (b.ticket ?? -1)),
   };

@@ -25,7 +25,7 @@ import { outsideTasks, unlandedInHead } from "../overview/unsubmitted.ts";
 import { describeDraft } from "./carry.ts";
 import { nextSubmit } from "./document.ts";
 import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
-import type { WaitDocument } from "./schemas.ts";
+import type { Verdict } from "./wait/view.ts";
 import { openWorkingCopy } from "../../../clone/working-copy/state.ts";
 import {
   adviceOnSubmodule,
@@ -34,8 +34,6 @@ import {
   uncommittedWork,
 } from "../../../clone/working-copy/uncommitted.ts";
 import { lazily } from "./worktree.ts";
-
-type Verdict = Pick<WaitDocument, "outcome" | "hint" | "command" | "unsubmitted">;
 
 export const DONE: Verdict = { outcome: "done", hint: null, command: null };
 const MAX_LISTED = 100;

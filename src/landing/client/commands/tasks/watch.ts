@@ -12,6 +12,7 @@ import { run as waitForOne } from "../wait.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { withQueueFlags } from "./find.ts";
 import type { Survey } from "./survey.ts";
+import type { Waiting } from "./wait/view.ts";
 
 type Options = Parameters<typeof waitForOne>[1];
 
@@ -20,12 +21,6 @@ const IDLE_POLL = 5;
 
 /** An agent's tool shows output only at the end, so a failure that is not narrowed yet ends the call this long after its run began. */
 const FOREWARN_AFTER_MS = 30_000;
-
-export interface Waiting {
-  readonly result: ResultDocument;
-  /** The task, if the call should end to show the result's unconfirmed failure. */
-  readonly failing: Task | null;
-}
 
 /** `wait` with a ticket. Its records stay unless `report` returns true. */
 export function waitOn(
@@ -39,7 +34,7 @@ export function waitOn(
 }
 
 /** Whether the agent that has these tickets should hear of the failure now. */
-function isDue(doubt: Doubt, task: Task, tickets: readonly number[]): boolean {
+export function isFailureDue(doubt: Doubt, task: Task, tickets: readonly number[]): boolean {
   const { first, last, ageMs, isNarrowed, involved } = doubt;
   // Until the other task has landed, `reopen` would show nothing to fix.
   if (involved?.awaitsOther) return false;
@@ -56,65 +51,79 @@ export async function untilNews(
   forewarns: boolean,
 ): Promise<Waiting[]> {
   const deadline = systemClock.monotonic() + options.waitTimeout * 1000;
-  const secondsLeft = (): number => Math.max(0, deadline - systemClock.monotonic()) / 1000;
   const ended = new AbortController();
   const signal = AbortSignal.any([context.signal, ended.signal]);
-  async function watch(survey: Survey): Promise<Waiting[]> {
-    const { items, session: { snapshot: before } } = survey;
-    const tickets = items.flatMap(({ step, ticket }) => step.do === "follow" ? ticket! : []);
-    const ownTasks = items.filter(({ step }) => step.do === "follow").map(({ ticket, task }) => ({
-      ticket: ticket!,
-      task: task ? shownNumber(task) : undefined,
-    }));
-    const parked = items.flatMap(({ step }) => step.do === "park" ? step : []);
-    const stopsAt = (now: Snapshot): boolean =>
-      ended.signal.aborted || tickets.slice(1).some((ticket) => hasResult(now, ticket)) ||
-      parked.some(({ until = Infinity }) =>
-        now.tip !== before.tip || now.decisionsHead !== before.decisionsHead ||
-        now.claimsHead !== before.claimsHead || Date.now() >= until
-      );
-    // Nobody else may be landing the repair that the parked tasks wait for.
-    const ticket = tickets[0] ?? survey.urgent;
-    if (ticket === undefined) {
-      await untilChange(survey, options, signal, stopsAt);
-      return [];
-    }
-    const untold = new Map(
-      items.flatMap(({ step, ticket, task }) =>
-        forewarns && step.do === "follow" && task && !lastTicket(task).forewarned
-          ? [[ticket!, task] as const]
-          : []
-      ),
-    );
-    // The wait turns to whichever ticket has become a suspect, which lands those ahead of it too.
-    for (let followed = ticket;;) {
-      let failing: Task | null = null;
-      let next = followed;
-      const isOver = (now: Snapshot, doubt?: Doubt, suspects: readonly number[] = []): boolean => {
-        const task = untold.get(followed);
-        if (doubt && task && isDue(doubt, task, tickets)) failing = task;
-        if (failing || stopsAt(now) || followed !== ticket && hasResult(now, ticket)) return true;
-        next = suspects.find((one) => untold.has(one)) ?? followed;
-        return next !== followed;
-      };
-      const result = await waitOn(
-        survey,
-        followed,
-        { ...options, waitTimeout: secondsLeft(), stopsAt: isOver, ownTasks },
-        () => Promise.resolve(false),
-      );
-      if (result.outcome !== "queued" || tickets.length === 0) return [];
-      if (next === followed || secondsLeft() === 0) return [{ result, failing }];
-      followed = next;
-    }
-  }
+  const watch = { options, forewarns, deadline, signal, ended: ended.signal };
   const active = surveys.filter(({ items }) =>
     items.some(({ step }) => step.do === "follow" || step.do === "park")
   );
-  const watches = active.map((survey) => watch(survey).finally(() => ended.abort()));
+  const watches = active.map((survey) => watchQueue(survey, watch).finally(() => ended.abort()));
   await Promise.allSettled(watches);
   context.signal.throwIfAborted();
   return (await Promise.all(watches)).flat();
+}
+
+interface Watch {
+  readonly options: Options;
+  readonly forewarns: boolean;
+  /** On the monotonic clock. */
+  readonly deadline: number;
+  /** Aborts when the watch of any queue has returned. */
+  readonly ended: AbortSignal;
+  /** Aborts then too, and when the call is stopped. */
+  readonly signal: AbortSignal;
+}
+
+async function watchQueue(survey: Survey, watch: Watch): Promise<Waiting[]> {
+  const { options, forewarns, deadline, signal, ended } = watch;
+  const secondsLeft = (): number => Math.max(0, deadline - systemClock.monotonic()) / 1000;
+  const { items, session: { snapshot: before } } = survey;
+  const tickets = items.flatMap(({ step, ticket }) => step.do === "follow" ? ticket! : []);
+  const ownTasks = items.filter(({ step }) => step.do === "follow").map(({ ticket, task }) => ({
+    ticket: ticket!,
+    task: task ? shownNumber(task) : undefined,
+  }));
+  const parked = items.flatMap(({ step }) => step.do === "park" ? step : []);
+  const stopsAt = (now: Snapshot): boolean =>
+    ended.aborted || tickets.slice(1).some((ticket) => hasResult(now, ticket)) ||
+    parked.some(({ until = Infinity }) =>
+      now.tip !== before.tip || now.decisionsHead !== before.decisionsHead ||
+      now.claimsHead !== before.claimsHead || Date.now() >= until
+    );
+  // Nobody else may be landing the repair that the parked tasks wait for.
+  const ticket = tickets[0] ?? survey.urgent;
+  if (ticket === undefined) {
+    await untilChange(survey, options, signal, stopsAt);
+    return [];
+  }
+  const untold = new Map(
+    items.flatMap(({ step, ticket, task }) =>
+      forewarns && step.do === "follow" && task && !lastTicket(task).forewarned
+        ? [[ticket!, task] as const]
+        : []
+    ),
+  );
+  // The wait turns to whichever ticket has become a suspect, which lands those ahead of it too.
+  for (let followed = ticket;;) {
+    let failing: Task | null = null;
+    let next = followed;
+    const isOver = (now: Snapshot, doubt?: Doubt, suspects: readonly number[] = []): boolean => {
+      const task = untold.get(followed);
+      if (doubt && task && isFailureDue(doubt, task, tickets)) failing = task;
+      if (failing || stopsAt(now) || followed !== ticket && hasResult(now, ticket)) return true;
+      next = suspects.find((one) => untold.has(one)) ?? followed;
+      return next !== followed;
+    };
+    const result = await waitOn(
+      survey,
+      followed,
+      { ...options, waitTimeout: secondsLeft(), stopsAt: isOver, ownTasks },
+      () => Promise.resolve(false),
+    );
+    if (result.outcome !== "queued" || tickets.length === 0) return [];
+    if (next === followed || secondsLeft() === 0) return [{ result, failing }];
+    followed = next;
+  }
 }
 
 /** Polls a queue in which the worktree has no ticket. */
