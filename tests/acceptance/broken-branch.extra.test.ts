@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { run, sequentialProgram } from "../e2e/harness/agent.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { git } from "../helpers/git.ts";
+import { size } from "../helpers/size.ts";
 import { http } from "./origins.ts";
 import { make } from "./projects.ts";
 import { type Member, withTeam } from "./team.ts";
@@ -20,7 +21,10 @@ function hint(text: string, start: string): string {
   return command;
 }
 
-for (const [layout, repair] of [["worktrees", "fix"], ["clones", "revert"]] as const) {
+const REPAIRS = [["clones", "revert"], ["worktrees", "fix"]] as const;
+
+// tests/e2e/agents/tasks/detours.test.ts has a shorter story of a fix.
+for (const [layout, repair] of size(REPAIRS.slice(0, 1), REPAIRS)) {
   scenario(
     `one agent lands a ${repair}, and every task lands afterwards (${layout})`,
     () =>

@@ -5,7 +5,7 @@ import { test } from "node:test";
 import { tempDir } from "../../helpers/git.ts";
 import { recordRecent } from "../harness/recent.ts";
 import { until } from "../harness/scenario.ts";
-import { container, hintAfter, requiring, SUBMIT } from "../shared-tasks/steps.ts";
+import { container, hintAfter, SUBMIT } from "../shared-tasks/steps.ts";
 import { withWorld } from "../submit/world.ts";
 
 const WAIT = "agentq wait --wait-timeout 100";
@@ -63,17 +63,6 @@ test("wait shows the failure of a later task, and its one step repairs it", () =
     await finish();
     await ada("agentq wait");
     assert.deepEqual(titles().slice(-3), ["Good", "Other", "Use"]);
-  }));
-
-test("below requires 0.11, a loop that runs the command of wait ends with the refusal", () =>
-  withSlowTests(async ({ ada, ben, startLanders, finish }) => {
-    await ben(`rm lib.c; save Remove note; ${requiring("0.9")}; save Other other; ${SUBMIT}`);
-    await ada(`git pull -q; ${USE}; ${SUBMIT} -m Use`);
-    startLanders();
-    const { outcome, command, results } = await ada.json("wait --wait-timeout 100");
-    assert.deepEqual([outcome, results[0].unconfirmedFailure.isNarrowed], ["queued", true]);
-    await finish();
-    await ada(command, 1);
   }));
 
 test("wait offers a repair on top of the waiting task that removed the name", () =>

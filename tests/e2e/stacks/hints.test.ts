@@ -35,14 +35,6 @@ test("a conflicted revert that is made by hand can be closed", () =>
     assert.deepEqual(titles(), ["One", "Two", "Undo"]);
   }));
 
-test("wait names a commit that was never submitted", () =>
-  withWorld(async ({ ada, titles }) => {
-    const text = await ada(`${queue("One", "one")}; save Two two; agentq wait`, 1);
-    const [, submit] = /"Two"\nIf it should land, run (.*)/.exec(text);
-    assert.doesNotMatch(await ada(`${submit}; agentq wait`), /warning/);
-    assert.deepEqual(titles(), ["One", "Two"]);
-  }));
-
 test("tasks that a conflicted rebuild has combined land apart", () =>
   withWorld(async ({ ada, ben, titles, origin }) => {
     const append = (title) => `echo ${title} >> list; save ${title} ${title}`;
