@@ -1,4 +1,6 @@
 /** Plays a day on the simulated fleet, with agentq's own lander. */
+import { Buffer } from "node:buffer";
+import { parseBranchConfig } from "../../src/landing/settings/branch-config.ts";
 import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
 import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
 import { createLockReservation } from "../../src/landing/queue/lease/reservation.ts";
@@ -19,20 +21,32 @@ import { share, values } from "./options.ts";
 
 const { readMs, pushMs } = DELAYS;
 
+/** The project's `agentq.json`. */
+function settingsOfDay(): object {
+  const isOld = values["old-spelling"];
+  const verify = ENTRIES.map((name) => {
+    const probed = isOld ? { run: "test $AGENTQ_FAILED" } : { rerun: "test $AGENTQ_FAILED" };
+    const paths = reads(name, "docs/") ? ["**"] : isOld ? ["**", "!docs/**"] : undefined;
+    return {
+      name,
+      run: name,
+      timeout: 3600,
+      paths,
+      ...(name === "test" && share("probe") > 0 && probed),
+    };
+  });
+  return isOld
+    ? { requires: "0.12", verify }
+    : { requires: "0.13", verify, unchecked: ["docs/**"] };
+}
+
 export async function agentq({ changes, checkMs, isLaptop, seed }: Trial): Promise<Outcome> {
   const scale = values.exact ? 1 : checkMs / 60_000;
   checkMs /= scale;
-  const commandOf = (id: string): string =>
-    id === "test" && share("probe") > 0 ? "test $AGENTQ_FAILED" : id;
-  const checks = ENTRIES.map((name) => (
-    {
-      name,
-      run: commandOf(name),
-      timeout: 3600,
-      paths: reads(name, "docs/") ? null : ["**", "!docs/**"],
-    }
-  ));
-  const fleet = createFleet(seed, { ...settingsOfInit(), checks });
+  const { requires, checks } = parseBranchConfig(Buffer.from(JSON.stringify(settingsOfDay())));
+  const checkOf = (id: string) => checks.find(({ name }) => name === id);
+  const commandOf = (id: string): string => checkOf(id)?.run ?? id;
+  const fleet = createFleet(seed, { ...settingsOfInit(), requires, checks });
   const { world, fake, objects } = fleet;
   const clock = world.clock("fleet");
   const say = (...words: unknown[]) =>
@@ -72,6 +86,7 @@ export async function agentq({ changes, checkMs, isLaptop, seed }: Trial): Promi
           id,
           name: id,
           command: commandOf(id),
+          rerun: checkOf(id)!.rerun,
           position: CHECKS.indexOf(id),
           timeoutMs: 3600_000,
           sandbox: [],

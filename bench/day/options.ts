@@ -26,6 +26,7 @@ export const { values } = parseArgs({
     "lint-docs": flag, //    the linter has no `paths`
     "runner-retry": flag, // a model, for all arms: the test runner repeats failed files once
     reuse: flag, //          a model: a machine skips a check that it has passed on the same files
+    "old-spelling": flag, // `$AGENTQ_FAILED` and `paths` in the checks, in place of `rerun` and `unchecked`
     exact: flag,
     trace: flag,
   },

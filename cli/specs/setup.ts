@@ -22,7 +22,7 @@ export const SETUP_COMMANDS: readonly CommandSpec[] = [
       "It keeps your edits and commits nothing, so you can run it again.\n" +
       "With --verify-cmd and requires 0.8, it exits 1 unless agentq.json then has that check.\n" +
       "With --hook, it exits 1 unless every worktree is protected.\n" +
-      "With --try, the checks get the test files in AGENTQ_FAILED, as in a probe.\n" +
+      "With --try and test files in AGENTQ_FAILED, it runs only rerun, as a probe does.\n" +
       "Exit codes with --try: 0 passed, 1 failed, 2 error, 3 no check could run here.",
     flags: [{
       name: "verify-cmd",

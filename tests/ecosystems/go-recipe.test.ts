@@ -5,10 +5,14 @@ import { condaPrograms } from "./tools.ts";
 
 test("a probe runs only the Go packages that failed", { timeout: 600_000 }, () =>
   assertNarrows(
-    `export PATH="${
-      condaPrograms("go")
-    }:$PATH" GOCACHE="${tempDir()}" GOFLAGS=-count=1 GOPROXY=off CGO_ENABLED=0
-    ${recipeFor("Go", "go test ./...")}`,
+    recipeFor(
+      "Go",
+      "go test ./...",
+      `export PATH="${
+        condaPrograms("go")
+      }:$PATH" GOCACHE="${tempDir()}" GOFLAGS=-count=1 GOPROXY=off CGO_ENABLED=0
+    `,
+    ),
     (name, mark, passes) => [
       name === "bad" ? "a_test.go" : `internal/${name}/a_test.go`,
       `package a; import ("os"; "testing")

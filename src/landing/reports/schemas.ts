@@ -290,7 +290,7 @@ export const statsDocument = z.object({
     tests: z.optional(z.array(z.object({ name: z.string(), count }))),
   })),
   ...costsSchema.shape,
-  /** Set if bisection took much of the time, and the settings allow probes but no check mentions `$AGENTQ_FAILED`. */
+  /** Set if bisection took much of the time, and the settings allow probes but no check has a `rerun` or mentions `$AGENTQ_FAILED`. */
   advisesProbes: z.optional(z.boolean()),
   /** How many of the newest landings changed only docs or a tracker's files. Set if some check is slow and has no `paths`. */
   docsOnly: z.optional(z.object({ tasks: count, examined: count })),

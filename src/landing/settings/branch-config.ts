@@ -35,9 +35,11 @@ export const MAX_CONFIG_BYTES: number = 256 * 1024;
 /** A required check that landers run themselves. */
 export interface LocalCheck {
   readonly run: string;
+  /** All that a probe of this check runs after `setup`. Without it, a probe runs the checks up to this one. */
+  readonly rerun?: string;
   /** What messages call the check. It is the command unless the file names it. */
   readonly name: string;
-  /** Null if the check applies to every change. */
+  /** Its own, or else all but the `unchecked` files. Null if the check applies to every change. */
   readonly paths: readonly string[] | null;
   /** Seconds. */
   readonly timeout: number;
@@ -196,7 +198,13 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
   if (!isObject(value)) throw invalid("is not valid: it is not an object");
   demandVersion(value.requires);
   const stopsOldLanders = [value.verify].flat().some(isObject);
-  const warnings = stopsOldLanders ? [] : dropUnusableSettings(value);
+  const level = { requires: SETTINGS_SINCE_0_3.requires.safeParse(value.requires).data };
+  const isPlain = isEnabled(level, "plainSettings");
+  if (!isPlain) rejectEarlyKeys(value);
+  const warnings: string[] = [];
+  if (!stopsOldLanders) {
+    warnings.push(...isPlain ? warnOfOldLanders(value) : dropUnusableSettings(value));
+  }
   const knowsReview = typeof value.requires === "string" &&
     requiresAtLeast({ requires: value.requires }, "0.6");
   if (!knowsReview) warnings.push(...examineEarlyReview(value), ...dropMalformed(value, "jobs"));
@@ -208,7 +216,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
   for (const key of unknown) {
     const intended = closest(key, [
       ...PROTECTIVE_KEYS,
-      ...stopsOldLanders ? ["protect", "requires"] : [],
+      ...stopsOldLanders || isPlain ? ["protect", "requires"] : [],
       ...knowsReview ? ["review"] : [],
     ]);
     if (intended) throw invalid(`has no setting ${quoted(key)}; did you mean "${intended}"?`);
@@ -229,7 +237,7 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
   const defaults = DEFAULT_CONFIG;
   const verifyTimeout = data.verifyTimeout ?? defaults.verifyTimeout;
   const entries = [data.verify ?? []].flat().map((entry) =>
-    typeof entry === "string" ? { run: entry } : entry
+    typeof entry === "string" ? localCheckSchema.parse({ run: entry }) : entry
   );
   if (entries.length === 0 && unknown.length > 0 && isEnabled(data, "misplacedChecks")) {
     throw invalid(
@@ -238,8 +246,11 @@ export function parseBranchConfig(bytes: Uint8Array): BranchConfig {
       }; put checks under "verify", or remove that setting`,
     );
   }
+  const checked = data.unchecked?.length ? allExcept(data.unchecked) : null;
   const checks = entries.filter((entry) => "run" in entry).map(
-    ({ run, name = run, paths = null, timeout = verifyTimeout }) => ({ run, name, paths, timeout }),
+    ({ run, rerun, name = run, paths = checked, timeout = verifyTimeout }) => (
+      { run, ...(rerun && { rerun }), name, paths, timeout }
+    ),
   );
   const hosted = joinHosted(entries.filter((entry) => "host" in entry));
   if (hosted !== null && data.sign) {
@@ -295,6 +306,25 @@ function demandVersion(requires: unknown): void {
   if ((ahead ?? 0) > 0) {
     throw invalid(`requires agentq ${wanted} or later, but this is ${VERSION}`, UPGRADE);
   }
+}
+
+const allExcept = (patterns: readonly string[]): string[] => [
+  "**",
+  ...patterns.map((pattern) => pattern.startsWith("!") ? pattern.slice(1) : `!${pattern}`),
+];
+
+/** An older lander would reject `rerun`, and would run the checks that `unchecked` skips. */
+function rejectEarlyKeys({ verify, unchecked }: Settings): void {
+  const hasRerun = [verify].flat().some((entry) => isObject(entry) && "rerun" in entry);
+  if (!hasRerun && unchecked === undefined) return;
+  const key = hasRerun ? "rerun" : "unchecked";
+  throw invalid(`has "${key}", which needs "requires": "0.13"; set that, or remove "${key}"`);
+}
+
+/** While 0.2 may land, it can break these rules, and no ticket may overtake another. */
+function warnOfOldLanders(settings: Settings): string[] {
+  return ["protect", "review", "unchecked"].filter((key) => settings[key] !== undefined)
+    .map((key) => `"${key}" does not take full effect. ${STOP_OLD_LANDERS}`);
 }
 
 /**

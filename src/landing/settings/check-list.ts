@@ -7,6 +7,7 @@ import type { Check, Left, Refusal } from "./types.ts";
 import { type BranchConfig, CONFIG_FILE, type LocalCheck } from "./branch-config.ts";
 import { pathMatcher } from "./path-patterns.ts";
 import { isEnabled } from "./requires.ts";
+import { inputsOfSetup } from "./runtime-files.ts";
 import { isInstalled, missingSandbox } from "./sandbox.ts";
 
 const DEFAULT_TIMEOUT_S = 1800;
@@ -57,6 +58,7 @@ export function listChecks(
     return {
       id: hash("sha256", JSON.stringify(identity)).slice(0, 16),
       ...{ command, timeoutMs, sandbox, by, ticket },
+      ...(entry?.rerun && { rerun: entry.rerun }),
       ...(entry && entry.name !== entry.run && { name: entry.name }),
       ...(by === "branch" && isShared && namesTicket(command) && { forEachTicket: true }),
       ...(setup &&
@@ -112,15 +114,18 @@ export function skippedChecks(
     const matches = pathMatcher(patterns);
     return paths!.some((path) => matches(path));
   }
-  if (paths.includes(CONFIG_FILE) || changes(config.setup?.inputs ?? [])) return [];
+  if (paths.includes(CONFIG_FILE) || changes(inputsOfSetup(config))) return [];
   return config.checks.filter((one) =>
     one.paths !== null && one.run !== message.verify_cmd && !changes(one.paths)
   );
 }
 
-/** What `setup` and `cache` add to a check's id. It is nothing where 0.2 can land, so that both versions agree. */
-const setupIdentity = ({ stopsOldLanders, setup, cache, verifyTimeout }: BranchConfig): unknown[] =>
-  stopsOldLanders && (setup || cache) ? [setup && [setup, verifyTimeout], cache] : [];
+/** What `setup` and `cache` add to a check's id. It is nothing where 0.2 is meant to land, so that both versions agree. */
+function setupIdentity(config: BranchConfig): unknown[] {
+  const { stopsOldLanders, setup, cache, verifyTimeout } = config;
+  const counts = stopsOldLanders || isEnabled(config, "plainSettings");
+  return counts && (setup || cache) ? [setup && [setup, verifyTimeout], cache] : [];
+}
 
 const milliseconds = (seconds: number): number =>
   Math.max(1, Math.min(MAX_TIMEOUT_MS, Math.round(seconds * 1000)));

@@ -67,6 +67,10 @@ const selection = patterns.check(
 
 export const localCheckSchema = z.strictObject({
   run: command,
+  rerun: described(
+    command,
+    'Runs only the test files in $AGENTQ_FAILED, with any build that they need. It needs "requires": "0.13".',
+  ),
   name: described(line, "What messages call the check. Default: its command."),
   paths: described(selection, "The check applies only to changes of these paths."),
   timeout: described(seconds, "Time limit in seconds. Default: verifyTimeout."),
@@ -92,7 +96,10 @@ export const SETTINGS_SINCE_0_3 = {
   setup: described(
     z.strictObject({
       run: command,
-      inputs: described(selection, "The files that the command reads. Default: all."),
+      inputs: described(
+        selection,
+        "The files that the command reads, besides a runtime's version file. Default: all.",
+      ),
     }, 'is not {"run": …, "inputs": […]}'),
     "A command that installs dependencies before the checks. It runs again when its inputs change.",
   ),
@@ -202,6 +209,10 @@ export const branchConfigSchema = z.looseObject({
   keepBoth: described(
     patterns,
     'Files that are lists: if two tasks insert lines at one place, both blocks are kept. It needs "requires": "0.9".',
+  ),
+  unchecked: described(
+    patterns,
+    'Files that no check reads. It applies to each local check without paths, and needs "requires": "0.13".',
   ),
   review: described(patterns, "Paths whose changes land only after agentq approve."),
   localFiles: described(

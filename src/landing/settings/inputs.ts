@@ -4,6 +4,7 @@ import type { ObjectReader, Oid } from "../../git/types.ts";
 import { hash } from "../../platform/hash.ts";
 import { type BranchConfig, CONFIG_FILE } from "./branch-config.ts";
 import { pathMatcher } from "./path-patterns.ts";
+import { inputsOfSetup } from "./runtime-files.ts";
 
 /** These decide what a checkout makes of the other files. */
 const ALWAYS_READ = [`/${CONFIG_FILE}`, ".gitattributes", "/.gitmodules", "/.lfsconfig"];
@@ -22,8 +23,8 @@ export function createInputHasher(objects: ObjectReader): InputHasher {
   return (root, config) => {
     if (!listsInputs(config)) return null;
     if (known.size > MAX_KNOWN) known.clear();
-    const { setup, checks } = config;
-    const lists = [...checks.map(({ paths }) => paths!), setup?.inputs ?? [], ALWAYS_READ];
+    const { checks } = config;
+    const lists = [...checks.map(({ paths }) => paths!), inputsOfSetup(config), ALWAYS_READ];
     const matchers = lists.map(pathMatcher);
     const rules = hash("sha256", JSON.stringify(lists));
 

@@ -172,6 +172,9 @@ const FEATURES = {
   repairOnTop: "0.12",
   /** A rebase that dropped landed lines and code in a nested repository stop a submit, and do not only warn. */
   commonMistakes: "0.12",
+
+  /** `rerun` and `unchecked` are allowed, `setup` needs no check that is an object, and a runtime's version file is one of its inputs. */
+  plainSettings: "0.13",
 } as const satisfies Record<string, Version>;
 
 export type Feature = keyof typeof FEATURES;

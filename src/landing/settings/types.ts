@@ -8,6 +8,8 @@ export interface Check {
   /** A hash of the command, sandbox, time limit, setup and cache. It is the same on every machine. */
   readonly id: string;
   readonly command: string;
+  /** See `LocalCheck`. It is no part of the id, because a probe decides nothing. */
+  readonly rerun?: string | undefined;
   readonly timeoutMs: number;
   /** The program and arguments that wrap the command; empty for none. */
   readonly sandbox: readonly string[];

@@ -12,7 +12,7 @@ async function setUp(ada) {
   await ada(`mkdir t; for name in a b c; do echo "test -x app -a ! -e bad-$name" > t/$name.sh; done
     echo 'echo "[$*]" $(ls bad-* 2>/dev/null) >> ${log}
       for file in \${*:-t/*.sh}; do sh $file || { echo "FAIL $file"; exit 1; }; done' > run.sh
-    sed -i 's/"make test"/"make test \\&\\& sh run.sh $AGENTQ_FAILED"/' agentq.json
+    sed -i 's/"make test"/"make test \\&\\& sh run.sh # all", "rerun": "make test \\&\\& sh run.sh $AGENTQ_FAILED # some"/' agentq.json
     save Tests; git push -q`);
   return () => readFileSync(log, "utf8").trim().split("\n");
 }
@@ -40,7 +40,8 @@ test("an inherited AGENTQ_FAILED narrows nothing", () =>
   withWorld(async ({ ada, titles }) => {
     const runs = await setUp(ada);
     await ada("save Bad bad-b; export AGENTQ_FAILED=t/a.sh; agentq try", 1);
-    await ada("export AGENTQ_FAILED=t/a.sh; agentq submit", 1);
+    const refusal = await ada("export AGENTQ_FAILED=t/a.sh; agentq submit", 1);
+    assert.match(refusal, /exited 1: make test && sh run.sh # all$/m);
     assert.deepEqual(titles(), ["Tests"]);
     assert.deepEqual(runs().filter((run) => run.includes("t/a.sh")), []);
   }));

@@ -65,6 +65,8 @@ scenario("a trial keeps its installation, and can be narrowed", async () => {
   write(agent.dir, "new.test.sh", "");
   assert.deepEqual(await tried(), [...whole, "usedCache"]);
   assert.deepEqual(await tried(["--clean"]), [install, ...whole]);
+  write(agent.dir, ".nvmrc", "22");
+  assert.deepEqual(await tried(), [install, ...whole, "usedCache"]);
   write(agent.dir, "lock", "2");
   assert.deepEqual(await tried(["--only", "echo"], { AGENTQ_FAILED: "./a.test.sh new.test.sh" }), [
     install,
@@ -83,7 +85,15 @@ scenario("a trial keeps its installation, and can be narrowed", async () => {
   );
   for (const flags of [["--clean"], ["--only", "x"]]) await runJson(agent, ["init", ...flags], 64);
 
+  addSettings(agent, { verify: ["false", { run: "false", rerun: "echo only $AGENTQ_FAILED" }] });
+  const probing = { AGENTQ_FAILED: "a.test.sh" };
+  assert.deepEqual(await tried([], probing), ["only a.test.sh", "usedCache", "isPartial"]);
+
   addSettings(agent, { verify: [{ run: "touch built" }, { run: "test -e built" }] });
+  assert.match(
+    (await runJson(agent, ["init", "--try"], 64, { env: probing })).error.hint,
+    /"rerun"/,
+  );
   assert.match(
     (await run(agent, ["init", "--try", "--only", "test -e"])).stdout,
     /skipped the earlier checks.*\nThen run agentq init --try --only 'test -e' again/,

@@ -15,7 +15,7 @@ const javascript = (runner) => (name, mark, passes) => [
 ];
 
 test("a probe replaces a named folder, even without pytest's summary", () =>
-  assertNarrows(DEBIAN + recipeFor("A named folder", "pytest tests/"), python, {
+  assertNarrows(recipeFor("pytest", "pytest tests/", DEBIAN), python, {
     "pytest.ini": "[pytest]\naddopts = -rs\n",
   }));
 
@@ -24,7 +24,7 @@ test("a probe narrows node --test", () =>
 
 test("a probe narrows bun test in a package's folder", () =>
   assertNarrows(
-    `cd web && "${resolve("node_modules/.bin/bun")}" test $AGENTQ_FAILED`,
+    { run: `cd web && "${resolve("node_modules/.bin/bun")}" test $AGENTQ_FAILED` },
     javascript("bun"),
   ));
 
@@ -34,6 +34,6 @@ test("a probe sets a Makefile's variable", () =>
   }));
 
 test("a probe calls the runner of a task that takes no files", () =>
-  assertNarrows(DEBIAN + recipeFor("A task", "make test"), python, {
+  assertNarrows(recipeFor("pytest", "make test", DEBIAN), python, {
     Makefile: "test:\n\tpytest -v -rs tests\n",
   }));

@@ -1,7 +1,6 @@
 /** Checks that pass without checking. Each rule begins with the ordinary work that it leaves alone. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { pathMatcher } from "../../../src/landing/settings/path-patterns.ts";
 import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { weakChecksIn } from "../../../src/landing/setup/init/weak-checks.ts";
@@ -121,45 +120,4 @@ test("an unknown command does not stand for a suite", () => {
     ["npm run test:docs", npm({ test: "node t.js", "test:docs": "node docs.js" })],
     ["./smoke-test", { Makefile: "test:\n\t./demo\n" }],
   ]);
-});
-
-const withSetup = (run, inputs) => ({
-  requires: "0.12",
-  setup: { run, inputs },
-  verify: [{ run: "true" }],
-});
-
-test("a version file that is an input, or that the setup does not use, gets no warning", () => {
-  for (
-    const [settings, path] of [
-      [withSetup("npm ci"), ".nvmrc"],
-      [withSetup("npm ci", ["/.nvmrc"]), ".nvmrc"],
-      [withSetup("npm ci", ["package.json"]), ".python-version"],
-      [withSetup("npm ci", ["package.json"]), "docs/.nvmrc"],
-      [withSetup("git submodule update", [".gitmodules"]), "mise.toml"],
-    ]
-  ) assert.equal(warnings(settings, { [path]: "1" }), "", path);
-});
-
-test("a file that pins the runtime is an input of the setup, even before it exists", async () => {
-  for (
-    const [files, ...pins] of [
-      [{ "web/package.json": '{"scripts":{"test":"node t.js"}}' }, ".nvmrc", "web/.node-version"],
-      [PYTHON, ".python-version", ".tool-versions", ".mise.toml"],
-      [
-        { "Cargo.toml": "", "Cargo.lock": "" },
-        "rust-toolchain",
-        "rust-toolchain.toml",
-        "mise.toml",
-      ],
-    ]
-  ) {
-    const { run, inputs } = (await plan(files)).settings.setup;
-    assert.ok(!pathMatcher(inputs)("README.md"));
-    for (const pin of pins) {
-      assert.ok(pathMatcher(inputs)(pin), pin);
-      const [, advised] = /Add "(.*?)" to/.exec(warnings(withSetup(run, ["lock"]), { [pin]: "1" }));
-      assert.equal(warnings(withSetup(run, [advised]), { [pin]: "1" }), "");
-    }
-  }
 });

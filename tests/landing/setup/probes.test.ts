@@ -1,13 +1,10 @@
-/** Where `init` writes `$AGENTQ_FAILED`. */
+/** Where `init` writes a `rerun`. */
 import assert from "node:assert/strict";
-import { spawnSync } from "node:child_process";
 import { test } from "node:test";
 import { stringify } from "yaml";
 import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
-import { inWholeRun } from "../../../src/landing/setup/init/probes/spelling.ts";
 import { missingPrograms } from "../../../src/landing/setup/init/programs.ts";
-import { weakChecksIn } from "../../../src/landing/setup/init/weak-checks.ts";
 import { asConfig, projectOf } from "./project.ts";
 
 const F = "$AGENTQ_FAILED";
@@ -28,18 +25,16 @@ const ci = (...steps) => ({
 const within = (folder, files) =>
   Object.fromEntries(Object.entries(files).map(([path, text]) => [`${folder}/${path}`, text]));
 
-/** Also asserts that whole runs, warnings and left-out steps are as without the variable. */
-async function checksOf(files) {
+/** Also asserts that whole runs are as without a `rerun`, and that an object stops the oldest landers. */
+async function rerunsOf(files) {
   const project = projectOf(files);
   const plan = planChecks(project, await readCi(project));
-  const [plain, probed] = [plan.settings, plan.settingsWithProbes].map((settings) => {
-    const { verify } = asConfig(settings);
-    const written = projectOf({ ...files, "agentq.json": JSON.stringify(settings) });
-    return { verify, findings: [weakChecksIn(written), plan.leftOut(verify)] };
+  const { verify, checks, stopsOldLanders } = asConfig({
+    ...plan.settingsWithProbes,
+    requires: "0.13",
   });
-  assert.deepEqual(probed.verify.map(inWholeRun), plain.verify);
-  assert.deepEqual(probed.findings, plain.findings);
-  return probed.verify;
+  assert.deepEqual([verify, stopsOldLanders], [asConfig(plan.settings).verify, true]);
+  return checks.flatMap(({ rerun }) => rerun ?? []);
 }
 
 const THRESHOLD = { "jest.config.js": "module.exports = { coverageThreshold: {} }" };
@@ -47,7 +42,7 @@ const TOOLS = { test: "jest", lint: "eslint .", build: "tsc", typecheck: "tsc --
 
 test("Jest, Vitest, Bun and pytest get the failed files, and only builds run beside them", async () => {
   // deno-fmt-ignore
-  for (const [files, ...checks] of [
+  for (const [files, rerun] of [
     [node({ test: "jest" }), `npm test -- ${F}`],
     [node({ test: "jest" }, THRESHOLD), `npm test -- ${F}`],
     [node({ test: "tsc && cross-env A=b jest --ci -c a.json" }), `npm test -- ${F}`],
@@ -59,26 +54,27 @@ test("Jest, Vitest, Bun and pytest get the failed files, and only builds run bes
     [node({ test: "jest" }, ci("npm test -- --ci")), `npm test -- --ci ${F}`],
     [node({ test: "jest", coverage: "npm test -- --coverage" }, ci("npm run coverage")), `npm run coverage -- ${F}`],
     [node(TOOLS, ci("npm run build", "npm run lint", "npm run typecheck", "npm test")),
-      `npm run build && ${skip("npm run lint && npm run typecheck")}`, `npm test -- ${F}`],
-    [node({ ...TOOLS, typecheck: "tsc" }, ci("npm run typecheck", "npm test")), "npm run typecheck", `npm test -- ${F}`],
-    [node({ ...TOOLS, lint: "prisma generate && eslint ." }, ci("npm run lint", "npm test")), "npm run lint", `npm test -- ${F}`],
-    [node({ test: "jest", "test:docs": "node docs.js" }, ci("npm test", "npm run test:docs")), `npm test -- ${F} && ${skip("npm run test:docs")}`],
+      `npm run build && npm test -- ${F}`],
+    [node({ ...TOOLS, typecheck: "tsc" }, ci("npm run typecheck", "npm test")), `npm run typecheck && npm test -- ${F}`],
+    [node({ ...TOOLS, lint: "prisma generate && eslint ." }, ci("npm run lint", "npm test")), `npm run lint && npm test -- ${F}`],
+    [node({ test: "jest", "test:docs": "node docs.js" }, ci("npm test", "npm run test:docs")), `npm test -- ${F}`],
     [node({ test: "vitest --run --typecheck" }), `npm test -- ${F}`],
     [node({ test: "jest --coverage" }, { "jest.config.js": "  // coverageThreshold: undefined," }), `npm test -- ${F}`],
     [node({}, { "bun.lock": "", ...ci("bun test") }), `bun test ${F}`],
-    [node({ test: "jest" }, { "test/a.js": "", ...ci("npm test -- test") }), "npm test -- ${AGENTQ_FAILED:-test}"],
-    [{ ...python(), ...ci("pytest tests/ -m 'not slow'") }, PYTEST + " ${AGENTQ_FAILED:-tests/} -m 'not slow'"],
-    [{ ...python(), "a/x": "", "b/x": "", ...ci("pytest --ignore a b tests") }, PYTEST + " --ignore a ${AGENTQ_FAILED:-b tests}"],
+    [node({ test: "jest" }, { "test/a.js": "", ...ci("npm test -- test") }), `npm test -- ${F}`],
+    [{ ...python(), ...ci("pytest tests/ -m 'not slow'") }, `${PYTEST} ${F} -m 'not slow'`],
+    [{ ...python(), "a/x": "", "b/x": "", ...ci("pytest --ignore a b tests") }, `${PYTEST} --ignore a ${F}`],
     [python(), `${PYTEST} ${F}`],
     [python('[tool.pytest.ini_options]\naddopts = "--cov tests"'), `${PYTEST} ${F}`],
     [{ ...python(), ...ci("pytest -m 'not slow'") }, `${PYTEST} -m 'not slow' ${F}`],
     [{ ...python(), "uv.lock": "" }, `uv run --locked --with pytest python -m pytest ${F}`],
     [{ ...within("a", node({ test: "mocha" })), ...within("b", python()), ...within("c", node({ test: "jest" })) },
-      `cd a && ${skip("npm test")}`, `cd b && ${PYTEST} ${F}`, "cd c && npm test"],
-  ]) assert.deepEqual(await checksOf(files), checks);
+      `cd b && ${PYTEST} ${F}`],
+    [{ ...within("a", node({ test: "tsc && mocha" })), ...within("b", python()) }, `(cd a && npm test) && cd b && ${PYTEST} ${F}`],
+  ]) assert.deepEqual(await rerunsOf(files), [rerun]);
 });
 
-test("the variable is left out where naming files would not narrow the run, or would fail it", async () => {
+test("there is no rerun where naming files would not narrow the run, or would fail it", async () => {
   // deno-fmt-ignore
   for (const files of [
     ...["mocha", "jest src", "vitest run test/", "jest --selectProjects a", "jest --reporters=default", "vitest --silent",
@@ -94,37 +90,21 @@ test("the variable is left out where naming files would not narrow the run, or w
     { ...python(), ...ci("pytest --cov=a --cov-fail-under=90") },
     python('[tool.pytest.ini_options]\naddopts = [\n  "--cov=a",\n]\n[tool.coverage.report]\nfail_under = 90'),
     python('[tool.pytest.ini_options]\naddopts = "-q tests/"'),
-  ]) {
-    const checks = await checksOf(files);
-    assert.match(checks.join(), /test/, JSON.stringify(files));
-    assert.doesNotMatch(checks.join(), /AGENTQ_FAILED/, JSON.stringify(files));
-  }
+  ]) assert.deepEqual(await rerunsOf(files), [], JSON.stringify(files));
 });
 
 test("the tests of all packages follow their installs and linters", async () => {
-  const web = within("web", node(TOOLS));
-  const steps = ci("npm test", "cd web && npm run lint && npm test");
-  const rest = [skip("cd web && npm run lint"), `npm test -- ${F}`, "cd web && npm test"];
-  assert.deepEqual(await checksOf({ ...node(TOOLS), ...web, ...steps }), rest);
-  const building = node({ ...TOOLS, prepare: "tsc" }, { "package-lock.json": "{}" });
-  assert.deepEqual(await checksOf({ ...building, ...web, ...steps }), [
+  const project = projectOf({
+    ...node({ ...TOOLS, prepare: "tsc" }, { "package-lock.json": "{}" }),
+    ...within("web", node(TOOLS)),
+    ...ci("npm test", "cd web && npm run lint && npm test"),
+  });
+  assert.deepEqual(planChecks(project, await readCi(project)).settingsWithProbes.verify, [
     "npm ci --include=dev",
-    ...rest,
+    "cd web && npm run lint",
+    { run: "npm test", rerun: `npm ci --include=dev && npm test -- ${F}` },
+    "cd web && npm test",
   ]);
-});
-
-test("a whole run fails at the linter, and a probe skips it", async () => {
-  const checks = await checksOf(node(TOOLS, ci("npm run build", "npm run lint", "npm test")));
-  function run(env) {
-    const npm = 'npm() { echo "$*"; [ "$2" != lint ]; }';
-    const { status, stdout } = spawnSync("/bin/sh", ["-c", `${npm}; ${checks.join(" && ")}`], {
-      env,
-    });
-    return [status, String(stdout)];
-  }
-  assert.deepEqual(run({}), [1, "run build\nrun lint\n"]);
-  assert.deepEqual(run({ AGENTQ_FAILED: "" }), [1, "run build\nrun lint\n"]);
-  assert.deepEqual(run({ AGENTQ_FAILED: "a.js b.js" }), [0, "run build\ntest -- a.js b.js\n"]);
 });
 
 test("missing programs are found in the commands that a probe skips", () => {

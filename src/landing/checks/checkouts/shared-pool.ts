@@ -29,7 +29,9 @@ export function setupEnvironment(
   env: NodeJS.ProcessEnv,
 ): string | null {
   if (checks[0]?.setup === undefined) return null;
-  const commands = checks.flatMap(({ command, setup }) => [command, setup?.command ?? ""]);
+  const commands = checks.flatMap((
+    { command, rerun = "", setup },
+  ) => [command, rerun, setup?.command ?? ""]);
   const clone = commands.some((command) => CLONE_VARIABLE.test(command)) ? commonDir : null;
   const variables = Object.keys(env).filter((name) => TOOL_VARIABLE.test(name)).sort();
   const parts = [nodeOs().hostname(), clone, variables.map((name) => [name, env[name]])];

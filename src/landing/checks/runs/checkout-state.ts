@@ -12,6 +12,7 @@ import { formatOf } from "../../../git/objects/object-format.ts";
 import { hash } from "../../../platform/hash.ts";
 import { cacheRule } from "../../settings/cache.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
+import { isRuntimeFile } from "../../settings/runtime-files.ts";
 import { quietly } from "./locks.ts";
 import type { Check } from "./types.ts";
 
@@ -106,7 +107,7 @@ export function beginSetup(
   const tracked = trackedIn(checkout);
   const isInput = pathMatcher(setup.inputs);
   const inputs = tracked.filter(({ path, mode }) =>
-    isInput(isGitlinkMode(mode) ? `${path}/` : path)
+    isRuntimeFile(path) || isInput(isGitlinkMode(mode) ? `${path}/` : path)
   ).map((
     { path, mode, oid },
   ) => [path, mode, oid]);

@@ -25,7 +25,7 @@ import { assertIntact } from "../../queue/objects/own-damage.ts";
 import { type CacheState, writeCacheState } from "./cache-state.ts";
 import { changedFiles, changedFilesWarning } from "./changed-files.ts";
 import { beginSetup, forgetSetup, listUntracked, watchRemoval } from "./checkout-state.ts";
-import { reportsPass, takesFailedFiles } from "./failed-files.ts";
+import { asProbed, canProbe, reportsPass } from "./failed-files.ts";
 import { leaveCheckout } from "./handover.ts";
 import { environmentOf, type Job, namesOfFailure, namesOfPass, testsInCheckout } from "./job.ts";
 import { caveatsFor } from "./labels.ts";
@@ -173,7 +173,7 @@ export async function execute(
     if (!step.isSetup) checkStarts = { [step.id]: Date.now(), ...checkStarts };
     options.onProgress?.(checkStarts);
     hasComplained = false;
-    passLines = !job.tests && takesFailedFiles(step.command) ? new Set() : null;
+    passLines = !job.tests && canProbe(step) ? new Set() : null;
     recorder = job.keepsGoing || step.by === "proposed" ? recordStep(step, hide) : null;
     const result = await runCheck(step).catch((error) => blameProposal(step, error));
     ms += result.ms;
@@ -195,7 +195,7 @@ export async function execute(
       return null;
     }
     if (pending.note !== null) say(pending.note);
-    const failure = await runStep({ ...check, ...check.setup, isSetup: true });
+    const failure = await runStep({ ...check, ...check.setup, rerun: undefined, isSetup: true });
     if (failure === null) pending.succeeded();
     return failure;
   }
@@ -286,6 +286,7 @@ export async function execute(
     let checks = job.checks.filter(({ command }) => !job.wasTried || namesTicket(command));
     tests = testsInCheckout(job);
     if (job.tests) {
+      checks = checks.map(asProbed);
       say(`probing ${tests.join(" ") || "nothing: this commit lacks the failed test files"}`);
     }
     // With an empty list, the checks would run every test.

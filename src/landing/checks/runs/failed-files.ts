@@ -1,6 +1,7 @@
 /** Finds the test files of a commit in the output of a check, whichever runner printed them. */
 import { posix } from "node:path";
 import { hasTestName, isTestFile } from "../../settings/test-files.ts";
+import type { Check } from "../../settings/types.ts";
 import { failedTests, testFileOf } from "./failure-names.ts";
 import { failedFilesIn, passedFilesIn, tracedFiles } from "./reported-files.ts";
 
@@ -17,6 +18,15 @@ export interface FailedCheckout {
 /** A check that only asks whether the variable is empty, and has no `else`, skips itself in a probe, which then says nothing about its failure. */
 export const takesFailedFiles = (command: string): boolean =>
   /\bAGENTQ_FAILED\b.*\belse\b/s.test(command) || passesFailedFiles(command);
+
+export const canProbe = ({ command, rerun }: Pick<Check, "command" | "rerun">): boolean =>
+  rerun !== undefined || takesFailedFiles(command);
+
+/** The check with the command that a probe runs. */
+export const asProbed = <T extends Check>(check: T): T => ({
+  ...check,
+  command: check.rerun ?? check.command,
+});
 
 /** Whether the command does more with the variable than ask whether it is empty. */
 export const passesFailedFiles = (command: string): boolean =>
@@ -58,12 +68,16 @@ function withRelativePaths(line: string, { top, command }: FailedCheckout): stri
 const folderOf = (command: string): string => /^\(?cd ([\w./@-]+) &&/.exec(command)?.[1] ?? "";
 
 /** A test file of the commit as this check would take it, or undefined if it belongs to another suite. */
-export function nameForRunner(path: string, command: string): string | undefined {
+export function nameForRunner(
+  path: string,
+  command: string,
+  rerun: string = command,
+): string | undefined {
   const name = posix.relative(`/${folderOf(command)}`, `/${path}`);
   const isGo = path.endsWith(".go");
-  if (isGo !== /\bgo test\b/.test(command)) return undefined;
+  if (isGo !== /\bgo test\b/.test(rerun)) return undefined;
   // A whole run has only the folders of `${AGENTQ_FAILED:-FOLDER…}`.
-  const named = /\$\{AGENTQ_FAILED:-([^}]+)\}/.exec(command)?.[1]?.split(" ") ?? ["."];
+  const named = /\$\{AGENTQ_FAILED:-([^}]+)\}/.exec(rerun)?.[1]?.split(" ") ?? ["."];
   const isInside = (operand: string): boolean =>
     `/${name}/`.startsWith(posix.join("/", operand.replace(/["']|\.\.\.$|[^/]*\*.*/g, ""), "/"));
   if (!named.some(isInside)) return undefined;

@@ -8,11 +8,11 @@ import type { HistoryDownload } from "../../queue/objects/full-history.ts";
 import type { RepositoryStamp } from "../../queue/objects/own-damage.ts";
 import { trackedIn } from "./checkout-state.ts";
 import {
+  canProbe,
   type FailedCheckout,
   failedFiles,
   isTracked,
   passedFiles,
-  takesFailedFiles,
 } from "./failed-files.ts";
 import { failedTests, failureDigest, testFileOf } from "./failure-names.ts";
 import type { Step } from "./step.ts";
@@ -81,12 +81,14 @@ export function namesOfPass(job: Job, { command }: Step, lines: readonly string[
 /** What a verdict keeps of the lines of a failure. The digest is evidence, so the files that are only guessed stay out of it. */
 export function namesOfFailure(
   job: Job,
-  { command }: Step,
+  step: Step,
   lines: readonly string[],
 ): Pick<RunVerdict, "failureDigest" | "failedTests"> {
   let files: string[] = [];
   // The check may have damaged its checkout.
-  if (takesFailedFiles(command)) {
+  if (canProbe(step)) {
+    // A `rerun` may begin with a build in another folder.
+    const { command } = job.checks.find(({ rerun }) => rerun === step.command) ?? step;
     quietly(() => files = failedFiles(lines, checkoutOf(job, command)));
   }
   const digest = failureDigest(lines);

@@ -15,9 +15,14 @@ const FILTERING_CALL = new RegExp(
   String.raw`^([^$#]*&& )?${LAUNCHER}(jest|vitest( run)?)( ${OPTION})* \$AGENTQ_FAILED\)?$`,
 );
 
-/** Whether the command runs, of the files in `$AGENTQ_FAILED`, only those that it would run without them. */
-export const takesNamesAsFilters = (command: string): boolean =>
-  FILTERING_CALL.test(command.trim());
+/** Whether a probe runs, of the files in `$AGENTQ_FAILED`, only those that the whole `command` would run. */
+export function takesNamesAsFilters(command: string, rerun?: string): boolean {
+  if (!FILTERING_CALL.test((rerun ?? command).trim())) return false;
+  if (rerun === undefined) return true;
+  // The whole run may have a folder or settings that the rerun lacks.
+  const call = rerun.trim().split("&& ").at(-1)!.replace(" $AGENTQ_FAILED", "");
+  return command.split("&&").some((part) => part.trim() === call);
+}
 
 /** Each pattern captures the file that a line gives a verdict on. A file in a test's title or message is not reported. */
 const PASSED: readonly RegExp[] = [

@@ -196,9 +196,9 @@ async function writeFiles(
     }
     let action = addToFile(top, path, content);
     if (path === CONFIG_FILE && action === "kept" && verifyCmd !== undefined) {
-      const guess = planChecks(project, ci, undefined).settingsWithProbes;
+      const { settings: plain, settingsWithProbes: guess } = planChecks(project, ci, undefined);
       const isKept = hasTrackedSettings(context.repository()) ||
-        guess.verify.some(({ run }) => isGiven(run));
+        plain.verify.some(({ run }) => isGiven(run));
       action = fillChecks(
         top,
         settings,

@@ -95,11 +95,11 @@ export async function earlyProbeOf(
   const hasFailedCheck = (fact: Fact): boolean =>
     (isProbe(fact) ? probedCheck(fact) : fact.verdict?.failed?.check) === check.id;
   const reported = new Set(source.workspace.runner?.reportedFiles?.(check.id));
-  const isFiltered = takesNamesAsFilters(check.command);
+  const isFiltered = takesNamesAsFilters(check.command, check.rerun);
   const files = [
     ...[...facts, ...probes].filter((fact) => fact.local && hasFailedCheck(fact))
       .flatMap(failedFiles),
-    ...paths.flatMap((path) => nameForRunner(path, check.command) ?? [])
+    ...paths.flatMap((path) => nameForRunner(path, check.command, check.rerun) ?? [])
       .filter((name) => reported.has(name) || isFiltered && hasTestName(name)),
   ];
   const tests = [...new Set(files)].slice(0, MAX_FILES).sort();

@@ -10,7 +10,7 @@
  */
 import type { BranchConfig } from "../../settings/branch-config.ts";
 import { isEnabled } from "../../settings/requires.ts";
-import { takesFailedFiles } from "../../checks/runs/failed-files.ts";
+import { canProbe } from "../../checks/runs/failed-files.ts";
 import type { Span } from "./cars.ts";
 import { covers, type Fact, hasFailed, hasPassed, isRunning, siteOf } from "./facts.ts";
 import { batchesBeyond } from "./failed-batches.ts";
@@ -77,8 +77,8 @@ export function markFlakes(runs: readonly Fact[]): Fact[] {
 
 function canBeProbed(fact: Fact, { config, passMs }: FlakeSource): boolean {
   const command = fact.verdict?.verify?.cmd ?? "";
-  return failedFiles(fact).length > 0 && takesFailedFiles(command) && areProbesCheap([], passMs) &&
-    config.checks.some(({ run }) => run === command);
+  return failedFiles(fact).length > 0 && areProbesCheap([], passMs) &&
+    config.checks.some(({ run, rerun }) => run === command && canProbe({ command, rerun }));
 }
 
 /** A file is excused once, and so is a ticket. */

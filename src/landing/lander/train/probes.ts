@@ -1,5 +1,5 @@
 /**
- * A required check that takes `$AGENTQ_FAILED` can run single test files. A probe runs only a few. It takes seconds whether
+ * A required check with `rerun` or `$AGENTQ_FAILED` can run single test files. A probe runs only a few. It takes seconds whether
  * it passes or not, so it finds a suspect without keeping a job slot for a whole run. probe-search.ts, early-probes.ts
  * and flakes.ts say which probes to make.
  *
@@ -7,7 +7,7 @@
  * a screening run of a check and a target that no car has.
  */
 import type { Oid } from "../../../git/types.ts";
-import { passesFailedFiles, takesFailedFiles } from "../../checks/runs/failed-files.ts";
+import { canProbe, passesFailedFiles } from "../../checks/runs/failed-files.ts";
 import { testFileOf } from "../../checks/runs/failure-names.ts";
 import type { Check, RunSubject } from "../../checks/runs/types.ts";
 import { type Car, checksBefore, type Span, spanOf } from "./cars.ts";
@@ -22,7 +22,7 @@ export const MAX_COST = 1 / 3;
 export interface Probe {
   readonly id: string;
   readonly check: Check;
-  /** The required checks up to that one, without other suites. */
+  /** The required checks up to that one, without other suites. A check with `rerun` needs none before it. */
   readonly checks: readonly Check[];
   readonly tests: readonly string[];
 }
@@ -75,8 +75,8 @@ export const areProbesCheap = (probes: readonly Fact[], passMs: number): boolean
 /** The checks of these cars that can be probed. */
 export const probedChecksOf = (cars: readonly Car[]): Check[] =>
   cars[0]?.base
-    ? cars.flatMap(({ checks }) => checks).filter(({ by, command }) =>
-      by === "branch" && takesFailedFiles(command)
+    ? cars.flatMap(({ checks }) => checks).filter((check) =>
+      check.by === "branch" && canProbe(check)
     )
     : [];
 
@@ -88,8 +88,8 @@ export function probeOf(
 ): Probe {
   // Another suite would run the files too, although they are not its own.
   const before = checksBefore(check, cars.find((car) => car.checks.includes(check))!)
-    .filter(({ command }) => !passesFailedFiles(command));
-  const checks = [...before, check];
+    .filter(({ command, rerun }) => !rerun && !passesFailedFiles(command));
+  const checks = check.rerun ? [check] : [...before, check];
   return { id: `${PROBE}${check.id}:${name}`, check, checks, tests };
 }
 

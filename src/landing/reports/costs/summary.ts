@@ -118,7 +118,7 @@ function aboutFailures({ failedRuns, timeToLand, advisesProbes }: StatsDocument)
   }
   if (advisesProbes) {
     notes.push(
-      "Each step of bisection ran a whole check. If the test runner accepts files, pass it $AGENTQ_FAILED in agentq.json, so that only the failed ones run.",
+      'Each step of bisection ran a whole check. If the test runner accepts files, give its check a "rerun" in agentq.json that passes it $AGENTQ_FAILED, so that only the failed ones run.',
     );
   }
   return [{ fact: `${counted(count, "run")} failed.`, notes }];

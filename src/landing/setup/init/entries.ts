@@ -7,7 +7,6 @@ import { commandLine, inFolder } from "./ecosystems/ecosystem.ts";
 import type { FoundPackage } from "./ecosystems/find-packages.ts";
 import type { CheckKind, Kind } from "./kinds.ts";
 import { builds, isSkippable, narrowed } from "./probes/commands.ts";
-import { canGuard, unlessProbing } from "./probes/spelling.ts";
 import type { Project } from "./project.ts";
 
 /** One of the commands that a detected check joins with `&&`. */
@@ -35,15 +34,15 @@ export interface DetectedCheck {
 
 export interface Checked {
   readonly found: FoundPackage;
-  readonly commands: readonly Step[];
+  readonly commands: readonly Command[];
   /** The package's install comes first, because `setup` lacks it. */
   readonly installs?: boolean;
   /** Its tests also build something, so they stay ahead of the later packages. */
   readonly buildsInTests?: boolean;
-  readonly followsProbedSuite?: boolean;
 }
 
-type Step = Command & { readonly skipsProbes?: boolean };
+/** An entry of `verify`. */
+export type Entry = string | { readonly run: string; readonly rerun?: string };
 
 const isTest = ({ kinds }: Command): boolean => kinds.includes("tests");
 
@@ -74,36 +73,36 @@ export function testsLast(checked: readonly Checked[]): Checked[] {
   return [...early, ...tests];
 }
 
-/** The entries, with `$AGENTQ_FAILED` where it narrows the tests. */
-export function entriesWithProbes(project: Project, checked: readonly Checked[]): string[] {
-  return testsLast(withProbes(project, checked)).map((entry) => {
-    const run = checkCommand(entry);
-    // A probe ends before the tests of a later package.
-    const isSkipped = entry.followsProbedSuite && !entry.commands.some(isTest);
-    return isSkipped && canGuard(run) ? unlessProbing(run) : run;
-  });
-}
-
 /**
- * A probe runs the checks up to the failed one, all with the same files. A runner fails on the files of another suite, so
- * only the first suite that can take them gets them, and the commands around it skip themselves.
+ * The entries, of which the first suite that takes single files gets a `rerun`. Null if there is no such suite.
+ * That one object stops landers before 0.3, so the other entries are plain strings.
  */
-function withProbes(project: Project, checked: readonly Checked[]): readonly Checked[] {
+export function entriesWithRerun(project: Project, checked: readonly Checked[]): Entry[] | null {
   const suite = checked.flatMap(({ found, commands }, index) =>
     commands.map((command) => ({ index, command, run: narrowed(project, found.folder, command) }))
   ).find(({ run }) => run !== null);
-  if (suite === undefined) return checked;
-  return checked.map((one, index) => {
-    if (index > suite.index) return { ...one, followsProbedSuite: true };
-    const { found, commands } = one;
-    const suiteAt = index === suite.index ? commands.indexOf(suite.command) : Infinity;
-    const steps = commands.map((command, at): Step => {
-      if (at === suiteAt) return { ...command, run: suite.run! };
-      const isUnneeded = at > suiteAt || isSkippable(project, found.folder, command);
-      return { ...command, skipsProbes: isUnneeded && canGuard(command.run) };
-    });
-    return { ...one, commands: steps };
+  if (suite === undefined) return null;
+  const needed = ({ found }: Checked, commands: readonly Command[]): Command[] =>
+    commands.filter((command) => !isSkippable(project, found.folder, command));
+  const earlier = checked.slice(0, suite.index)
+    .map((one) => ({ ...one, commands: needed(one, one.commands) }))
+    .filter(({ commands, installs, found }) => commands.length > 0 || installs && found.install);
+  const own = checked[suite.index]!;
+  const before = needed(own, own.commands.slice(0, own.commands.indexOf(suite.command)));
+  const rerun = [
+    ...earlier.map(isolatedCommand),
+    checkCommand({ ...own, commands: [...before, { ...suite.command, run: suite.run! }] }),
+  ].join(" && ");
+  return testsLast(checked).map((entry) => {
+    const run = checkCommand(entry);
+    return entry.commands.includes(suite.command) ? { run, rerun } : run;
   });
+}
+
+/** Leaves the folder and the environment of the shell as they were. */
+function isolatedCommand(checked: Checked): string {
+  const { folder, activate } = checked.found;
+  return folder === "" && !activate ? checkCommand(checked) : `(${checkCommand(checked)})`;
 }
 
 export function detectedCheck(checked: Checked, ofPackage: Checked = checked): DetectedCheck {
@@ -138,28 +137,16 @@ export function checkCommand({ found, commands, installs }: Checked): string {
 }
 
 /** Neighbouring commands with the same variables share a subshell that sets them. */
-function withVariables(commands: readonly Step[]): string[] {
-  const groups: { assignments: string; steps: Step[] }[] = [];
-  for (const step of commands) {
+function withVariables(commands: readonly Command[]): string[] {
+  const groups: { assignments: string; runs: string[] }[] = [];
+  for (const { env, run } of commands) {
     const assignments = commandLine(
-      Object.entries(step.env).map(([name, value]) => `${name}=${value}`),
+      Object.entries(env).map(([name, value]) => `${name}=${value}`),
     );
-    if (groups.at(-1)?.assignments !== assignments) groups.push({ assignments, steps: [] });
-    groups.at(-1)!.steps.push(step);
-  }
-  return groups.map(({ assignments, steps }) =>
-    assignments === "" ? joined(steps) : `(export ${assignments} && ${joined(steps)})`
-  );
-}
-
-/** Neighbouring commands that a probe skips share one condition. */
-function joined(steps: readonly Step[]): string {
-  const groups: { skipsProbes: boolean; runs: string[] }[] = [];
-  for (const { run, skipsProbes = false } of steps) {
-    if (groups.at(-1)?.skipsProbes !== skipsProbes) groups.push({ skipsProbes, runs: [] });
+    if (groups.at(-1)?.assignments !== assignments) groups.push({ assignments, runs: [] });
     groups.at(-1)!.runs.push(run);
   }
-  return groups.map(({ skipsProbes, runs }) =>
-    skipsProbes ? unlessProbing(runs.join(" && ")) : runs.join(" && ")
-  ).join(" && ");
+  return groups.map(({ assignments, runs }) =>
+    assignments === "" ? runs.join(" && ") : `(export ${assignments} && ${runs.join(" && ")})`
+  );
 }

@@ -1,6 +1,7 @@
 /** Combines what `init` detects in the project with what the host requires of the branch. */
 import type { HostedSettings } from "../../lander/hosts/suggest.ts";
 import type { DetectedSettings } from "./detect.ts";
+import type { Entry } from "./entries.ts";
 
 type HostedCheck = NonNullable<HostedSettings["check"]>;
 
@@ -17,14 +18,14 @@ const RECOMMENDED = {
 } as const;
 
 type ProjectSettings = Omit<DetectedSettings, "verify"> & {
-  readonly verify: readonly (DetectedSettings["verify"][number] | HostedCheck)[];
+  readonly verify: readonly (Entry | HostedCheck)[];
 };
 
 export type InitialSettings = ProjectSettings & typeof RECOMMENDED;
 
 /** @param isChosen the user named the local check, so it stays even if the host's CI tests the project */
 export function initialSettings(
-  detected: DetectedSettings,
+  detected: DetectedSettings<Entry>,
   hosted: HostedCheck | null,
   isChosen: boolean,
 ): InitialSettings {
@@ -33,7 +34,7 @@ export function initialSettings(
 }
 
 function projectSettings(
-  detected: DetectedSettings,
+  detected: DetectedSettings<Entry>,
   hosted: HostedCheck | null,
   isChosen: boolean,
 ): ProjectSettings {

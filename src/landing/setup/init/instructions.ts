@@ -98,28 +98,15 @@ Do this only if you are asked to. The checks that \`init\` wrote to \`agentq.jso
 Leave every source file as you found it, and never weaken a test. If the project's code already fails a check, stop and tell the user.
 
 1. Run \`agentq init\`, and read its output. Read the project's CI, or else its scripts.
-2. Make \`verify\` run types, build and lint, and then the tests of every language here, each suite once. Add coverage only if the project enforces it.
-   Each entry is \`{"run": "COMMAND"}\`. They run in order in one checkout, each in a new shell. Give the tests entries of their own.
-   Also check what two changes can break together: one migration head, and current generated files (\`GENERATE && git diff --exit-code\`).
-3. Try a suite before you believe that it needs a service, but run nothing that deploys or uses real credentials.
-4. Put installs in \`"setup": {"run": "COMMAND", "inputs": ["LOCK FILE"]}\`, and list the ignored folders that they fill in \`cache\`.
-   A file that pins the runtime, such as \`.nvmrc\`, is an input too.
-5. Let the slowest suite take \`$AGENTQ_FAILED\`, unquoted, if its runner accepts test files: \`rspec $AGENTQ_FAILED\`. It names the failed files
-   during reruns, and is otherwise empty. Keep the builds, and skip the other commands up to that suite:
-   \`if [ -z "$AGENTQ_FAILED" ]; then LINT; fi\`. A whole run must not change. Adapt one of these:
-   - A named folder: \`pytest \${AGENTQ_FAILED:-tests/}\`
-   - Go packages: \`go test \${AGENTQ_FAILED:-./...}\`
-   - Node's test runner: \`node --test $AGENTQ_FAILED\`
-   - A Makefile that lists its tests in \`TESTS\`: \`make test \${AGENTQ_FAILED:+"TESTS=$AGENTQ_FAILED"}\`
-   - A task that takes no files, or enforces coverage: \`if [ -z "$AGENTQ_FAILED" ]; then make test; else pytest $AGENTQ_FAILED; fi\`
-6. Work out \`paths\`. A task that changes no file in any check's \`paths\` lands at once, unchecked. Find what often changes alone, such as docs,
-   and search the code and tools' settings for uses of it. From each entry, exclude only what it never reads: \`"paths": ["**", "!/docs/**"]\`.
-   A formatter may read Markdown. Give an install or a build the same \`paths\` as the tests that need it. Give none to a check that reads git history, or if you are unsure.
-7. If the suites share no port, database or folder, set \`jobs\` to the number of runs that one machine can do at once. Leave \`parallel\`, which counts all machines.
-8. Break each check once, and confirm that \`agentq init --try --only TEXT\` fails for that reason. Only checks that contain TEXT run.
-   For the suite of step 5, set \`AGENTQ_FAILED\` to the broken test file. Undo each break, and confirm with \`agentq diff\` that none is left.
-9. Run \`agentq init --try --clean\`. Repair failures with \`--only\`, and explain or resolve each warning.
-10. Tell the user each suite's count and time, what you left out, which files land unchecked, and which programs every machine needs. Do not submit.
+2. Make \`verify\` list types, build and lint, and then each test suite once. The commands run in order in one checkout, each in a new shell.
+   Add what two changes can break together: one migration head, and current generated files (\`GENERATE && git diff --exit-code\`).
+   Put installs in \`setup\`, and the ignored folders that they fill in \`cache\`. Try a suite before you believe that it needs a service, but run nothing that deploys or uses real credentials.
+3. Write the slowest suite as \`{"run": "make test", "rerun": "pytest $AGENTQ_FAILED"}\`. \`rerun\` runs only those test files or Go packages, with any build that they need, and without coverage.
+4. List what no check reads, as in \`"unchecked": ["/docs"]\`, because such changes land at once. Search for uses first: a formatter may read Markdown. If you are unsure, or a check reads git history, list nothing.
+5. If the suites share no port, database or folder, set \`jobs\` to the number of runs that one machine can do at once.
+6. Break each check once, and confirm that \`agentq init --try --only TEXT\` fails for that reason. For the slowest suite, set \`AGENTQ_FAILED\` to the broken test file, which tries only \`rerun\`.
+7. Undo each break, and confirm that with \`agentq diff\`. Run \`agentq init --try --clean\` once, and explain or resolve each warning.
+8. Tell the user each suite's count and time, what you left out, which files land unchecked, and which programs every machine needs. Do not submit.
 
 ## Good to know
 

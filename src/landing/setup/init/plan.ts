@@ -15,7 +15,8 @@ import {
   type Checked,
   type DetectedCheck,
   detectedCheck,
-  entriesWithProbes,
+  entriesWithRerun,
+  type Entry,
   testsLast,
 } from "./entries.ts";
 import { type CheckKind, kindsOfTask } from "./kinds.ts";
@@ -24,21 +25,20 @@ import { joinPath, pathWithin, type Project } from "./project.ts";
 import { identityOf, reach } from "./reach.ts";
 import { readCommands } from "./shell.ts";
 import { contentInstalls } from "./repository-content.ts";
-import { runtimePins } from "./runtime-pins.ts";
 
 /** Settings for `agentq.json`, in the order in which to write them. */
-export interface DetectedSettings {
+export interface DetectedSettings<Check = { readonly run: string }> {
   readonly requires?: string;
   readonly setup?: Setup;
   readonly cache?: readonly string[];
-  readonly verify: readonly { readonly run: string }[];
+  readonly verify: readonly Check[];
   readonly regenerate?: readonly Regenerate[];
 }
 
 export interface Plan {
   readonly settings: DetectedSettings;
-  /** What `init` writes: the same, with `$AGENTQ_FAILED` where it narrows the detected tests. */
-  readonly settingsWithProbes: DetectedSettings;
+  /** What `init` writes: the same, with a `rerun` where the detected tests take single files. */
+  readonly settingsWithProbes: DetectedSettings<Entry>;
   /** The parts of `settings.verify`. Empty if the user gave the command. */
   readonly checks: readonly DetectedCheck[];
   /** The same commands with one entry for each package, as `init` wrote them up to 0.11. */
@@ -100,7 +100,7 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
     run: installs.map(({ run }) => run).join(" && "),
     inputs: installs.some(({ inputs }) => inputs === null)
       ? ["**"]
-      : unique(installs.flatMap(({ run, inputs }) => [...inputs ?? [], ...runtimePins(run)])),
+      : unique(installs.flatMap(({ inputs }) => inputs ?? [])),
   };
   const detected = checked.flatMap(({ found: { folder }, commands }) =>
     commands.map(({ run, kinds }): LeftOut => ({
@@ -117,10 +117,12 @@ export function planChecks(project: Project, ci: Ci, verifyCmd?: string): Plan {
     verify: commands.map((run) => ({ run })),
     ...(regenerate.length > 0 && { regenerate }),
   };
-  const probed = given === null ? entriesWithProbes(project, chains) : commands;
   return {
     settings,
-    settingsWithProbes: { ...settings, verify: probed.map((run) => ({ run })) },
+    settingsWithProbes: {
+      ...settings,
+      verify: entriesWithRerun(project, chains) ?? settings.verify,
+    },
     checks,
     chained: chains.map((one) => detectedCheck(one)),
     standalone: checked.map((one) => checkCommand({ ...one, installs: true })),

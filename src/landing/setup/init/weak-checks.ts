@@ -6,7 +6,6 @@ import { allowedFocus } from "./focused-tests.ts";
 import { inWholeRun } from "./probes/spelling.ts";
 import type { Project } from "./project.ts";
 import { reach } from "./reach.ts";
-import { unlistedPins } from "./runtime-pins.ts";
 import { readCommands, type ShellCommand } from "./shell.ts";
 import { stagedOnly } from "./staged-only.ts";
 import { untested } from "./untested.ts";
@@ -52,7 +51,7 @@ export function weakChecksIn(project: Project): Weakness[] {
 }
 
 function weakChecks(
-  { setup, verify, hosted, batch, parallel }: BranchConfig,
+  { verify, hosted, batch, parallel }: BranchConfig,
   project: Project,
 ): Weakness[] {
   const found: Weakness[] = [];
@@ -81,7 +80,6 @@ function weakChecks(
     const whole = `the check ${JSON.stringify(inWholeRun(command))}`;
     found.push(...stagedOnly(whole, reached), ...allowedFocus(project, whole, reached));
   }
-  if (setup) found.push(...unlistedPins(project, setup));
   // The host may run any tests, and a project without checks gets a warning of its own.
   return hosted || verify.length === 0 ? found : [...found, ...untested(project, verify)];
 }

@@ -8,6 +8,7 @@ import { adoptCi } from "./ci/adopt.ts";
 import { readCi } from "./ci/steps.ts";
 import { findPackages } from "./ecosystems/find-packages.ts";
 import { layoutOf } from "./layout.ts";
+import type { Entry } from "./entries.ts";
 import type { DetectedSettings } from "./plan.ts";
 import type { Project } from "./project.ts";
 
@@ -149,9 +150,9 @@ function indented(content: string, width: number): string {
 /** The workflow runs no checks, so the detected ones are left out if CI runs the project's tests on pull requests. */
 export async function settingsForWorkflow(
   project: Project,
-  detected: DetectedSettings,
+  detected: DetectedSettings<Entry>,
   base: string,
-): Promise<DetectedSettings> {
+): Promise<DetectedSettings<Entry>> {
   const proposal = {
     base,
     source: `agentq/${base}/commit`,

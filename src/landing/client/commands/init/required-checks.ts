@@ -19,7 +19,7 @@ export function requiredChecks(
   warnings: string[],
   leavesTestsOut: () => boolean,
 ): Pick<InitDocument, "checks" | "hosted"> {
-  const wantedHosted = wanted.verify.find((check) => "host" in check);
+  const wantedHosted = wanted.verify.find((check) => typeof check === "object" && "host" in check);
   try {
     const { verify, hosted, method, sign, warnings: ofSettings } = parseBranchConfig(
       readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"),

@@ -3,20 +3,32 @@ import process from "node:process";
 import { AgentqError } from "../../../../errors.ts";
 import { CONFIG_FILE } from "../../../settings/branch-config.ts";
 import type { Check } from "../../../settings/types.ts";
-import { isTracked } from "../../../checks/runs/failed-files.ts";
+import { canProbe, isTracked } from "../../../checks/runs/failed-files.ts";
 import { testFileOf } from "../../../checks/runs/failure-names.ts";
 
 /** @throws `usage` */
 export function matchingChecks<T extends Check>(checks: T[], only: string | undefined): T[] {
   if (only === undefined) return checks;
-  const matching = checks.filter(({ command, name }) =>
-    command.includes(only) || name?.includes(only)
+  const matching = checks.filter(({ command, rerun, name }) =>
+    [command, rerun, name].some((text) => text?.includes(only))
   );
   if (matching.length > 0) return matching;
   throw new AgentqError("usage", `no check in ${CONFIG_FILE} contains ${JSON.stringify(only)}`, {
     hint: `Give --only a part of one of these: ${
       checks.map(({ command }) => JSON.stringify(command)).join(", ")
     }`,
+  });
+}
+
+/**
+ * The checks that a probe would run. A `rerun` needs no other check.
+ * @throws `usage`
+ */
+export function probedChecks<T extends Check>(checks: T[]): T[] {
+  if (checks.some(({ rerun }) => rerun)) return checks.filter(canProbe);
+  if (checks.some(canProbe)) return checks;
+  throw new AgentqError("usage", 'AGENTQ_FAILED is set, but no selected check has a "rerun"', {
+    hint: `Unset it, or give the suite a "rerun" in ${CONFIG_FILE} that uses $AGENTQ_FAILED.`,
   });
 }
 

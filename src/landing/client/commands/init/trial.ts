@@ -42,7 +42,7 @@ import { copyUnpushed } from "../../../setup/init/unpushed.ts";
 import { projectIn } from "../../../setup/init/work-tree-project.ts";
 import { collectChanges } from "../../../clone/working-copy/changes.ts";
 import { openWorkingCopy } from "../../../clone/working-copy/state.ts";
-import { matchingChecks, namedTests } from "./trial-scope.ts";
+import { matchingChecks, namedTests, probedChecks } from "./trial-scope.ts";
 
 const SLOW_RUN_MS = 90_000;
 
@@ -82,7 +82,8 @@ export async function trySetup(
   // The parts of a check are spelled for a whole run, so they would ignore the test files.
   const detected = tests ? [] : [...plan.checks, ...plan.chained];
   const all = listChecks(ticket, config).flatMap((check) => splitCheck(check, detected));
-  const checks = matchingChecks(all, only);
+  const matching = matchingChecks(all, only);
+  const checks = tests ? probedChecks(matching) : matching;
   const { stopTimeout } = config;
   progress.line("running the checks in a clean checkout");
   const checkouts = realPath(
@@ -127,7 +128,11 @@ export async function trySetup(
   const failures = steps.filter(({ outcome }) => outcome !== "passed")
     .map((step) => ({ ...step, detected: checks[ofChecks.indexOf(step)]?.detected }));
   const advice = explainFailure({ ...files, config, checkouts, failures });
-  if (checks[0] !== all[0]) {
+  if (tests && checks[0]!.rerun) {
+    advice.push(
+      'A probe runs only "setup" and "rerun", so "rerun" must include any build that the tests need.',
+    );
+  } else if (checks[0] !== all[0]) {
     advice.push(
       "--only skipped the earlier checks. If this one needs what they build, try it without --only.",
     );
@@ -145,6 +150,7 @@ function splitCheck(
   return same.commands.map((one) => ({
     ...check,
     command: one.run,
+    rerun: undefined,
     detected: { ...one, check: same },
   }));
 }

@@ -7,7 +7,7 @@ import { joinPath, type Project, subfolder } from "../project.ts";
 import { reach, type Reached } from "../reach.ts";
 import { readCommands, resolve, type ShellCommand } from "../shell.ts";
 import { takesFiles } from "./runners.ts";
-import { FAILED_FILES, failedFilesOr } from "./spelling.ts";
+import { FAILED_FILES } from "./spelling.ts";
 
 const MAX_NESTED_SCRIPTS = 5;
 
@@ -49,7 +49,7 @@ function inPlaceOfPaths(project: Project, { text, words, folder }: ShellCommand)
     if (end === first || !text.endsWith(` ${rest}`)) return [];
     const paths = words.slice(first, end).join(" ");
     return [{
-      text: text.slice(0, -rest.length) + failedFilesOr(paths) + rest.slice(paths.length),
+      text: text.slice(0, -rest.length) + FAILED_FILES + rest.slice(paths.length),
       words: words.toSpliced(first, end - first, FAILED_FILES),
     }];
   });

@@ -2,14 +2,6 @@
 
 export const FAILED_FILES = "$AGENTQ_FAILED";
 
-export const failedFilesOr = (paths: string): string => `\${AGENTQ_FAILED:-${paths}}`;
-
-export const unlessProbing = (command: string): string =>
-  `if [ -z "${FAILED_FILES}" ]; then ${command}; fi`;
-
-/** Whether {@link inWholeRun} would find the end of this command in a guard. */
-export const canGuard = (command: string): boolean => !/[;\n]/.test(command);
-
 /** Each captures what a whole run executes. */
 const CHOICES = [
   /\bif \[ -z "\$AGENTQ_FAILED" \]; then ([^;\n]+)(?:; else [^;\n]+)?; fi\b/g,

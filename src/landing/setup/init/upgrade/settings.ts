@@ -1,10 +1,12 @@
 /** Brings an `agentq.json` up to this version. It edits the text in place, so comments and layout stay. */
 import { Buffer } from "node:buffer";
-import { applyEdits, type Edit, findNodeAtLocation, type Node, parseTree } from "jsonc-parser";
+import { applyEdits, type Edit, findNodeAtLocation, type Node } from "jsonc-parser";
 import { CONFIG_FILE, parseBranchConfig } from "../../../settings/branch-config.ts";
 import { isEnabled, NEWEST, requiresAtLeast } from "../../../settings/requires.ts";
 import type { HostKind } from "../../../lander/hosts/host.ts";
 import { initialSettings } from "../initial-settings.ts";
+import { entriesOfVerify, insertion, oneLine, replacement, treeOf } from "./json-edits.ts";
+import { respellChecks } from "./spelling.ts";
 
 export interface Upgraded {
   readonly text: string;
@@ -32,13 +34,8 @@ const SERVICES_NOTE =
   'Landings waited for the outside services that had reported on the tip, so "expected" now names those. ' +
   "Remove any that does not report on every pull request.";
 
-const treeOf = (text: string): Node => parseTree(text, [], { allowTrailingComma: true })!;
-
-function hostedEntries(root: Node): Node[] {
-  const verify = findNodeAtLocation(root, ["verify"]);
-  const checks = verify?.type === "array" ? verify.children! : verify ? [verify] : [];
-  return checks.filter((check) => findNodeAtLocation(check, ["host"]));
-}
+const hostedEntries = (root: Node): Node[] =>
+  entriesOfVerify(root).filter((check) => findNodeAtLocation(check, ["host"]));
 
 /** The host, if these settings wait for the services on its tip and the owner has not named any. @throws `pins-invalid` */
 export function hostOfUnnamedServices(text: string): HostKind | null {
@@ -55,6 +52,14 @@ export function hostOfUnnamedServices(text: string): HostKind | null {
  * @throws `pins-invalid` if the file is not valid, before or afterwards
  */
 export function upgradeSettings(text: string, services: readonly string[] | null = []): Upgraded {
+  const raised = raiseLevel(text, services);
+  if (!isEnabled(parseBranchConfig(Buffer.from(raised.text)), "plainSettings")) return raised;
+  const respelled = respellChecks(raised.text);
+  parseBranchConfig(Buffer.from(respelled.text));
+  return { text: respelled.text, notes: [...raised.notes, ...respelled.notes] };
+}
+
+function raiseLevel(text: string, services: readonly string[] | null): Upgraded {
   const config = parseBranchConfig(Buffer.from(text));
   if (requiresAtLeast(config, NEWEST)) return { text, notes: [] };
   const root = treeOf(text);
@@ -68,8 +73,11 @@ export function upgradeSettings(text: string, services: readonly string[] | null
   if (services === null) recommended.requires = "0.5";
   const notes: string[] = [];
   const edits: Edit[] = [];
-  const replace = ({ offset, length }: Node, value: unknown) =>
-    edits.push({ offset, length, content: oneLine(value) });
+  const replace = (node: Node, value: unknown) => edits.push(replacement(node, value));
+  if (!config.stopsOldLanders) {
+    // Landers before 0.3 ignore `requires`, but stop at a check that is an object.
+    for (const check of entriesOfVerify(root)) replace(check, { run: check.value });
+  }
   if (services?.length) {
     const names = services.map((name) => JSON.stringify(name)).join(", ");
     edits.push(insertion(text, hostedEntries(root)[0]!, [`"expected": [${names}]`]));
@@ -79,7 +87,6 @@ export function upgradeSettings(text: string, services: readonly string[] | null
     // Whatever else differs from a new file is the owner's choice.
     replace(own.get("requires")!, recommended.requires);
     const raised = applyEdits(text, edits);
-    parseBranchConfig(Buffer.from(raised));
     const losesHistory = !isEnabled(config, "shallowWithoutFilters") &&
       isEnabled(recommended, "shallowWithoutFilters") && !config.fullHistory;
     if (losesHistory) notes.push(HISTORY_NOTE);
@@ -103,34 +110,12 @@ export function upgradeSettings(text: string, services: readonly string[] | null
   } else if (secrets && !guard) {
     edits.push(insertion(text, secrets, [`"guard": ${oneLine(recommended.secrets.guard)}`]));
   }
-  if (!config.stopsOldLanders && own.has("verify")) {
-    // Landers before 0.3 ignore `requires`, but stop at a check that is an object.
-    const verify = own.get("verify")!;
-    for (const check of verify.children ?? [verify]) replace(check, { run: check.value });
-  }
   if (added.length > 0) edits.push(insertion(text, root, added));
   const upgraded = applyEdits(text, edits);
-  parseBranchConfig(Buffer.from(upgraded));
   if (omitted.length > 0) {
     const settings = omitted.join(", ");
     notes.push(`A new ${CONFIG_FILE} would also have ${settings}. Add what you want of that.`);
   }
   if (!config.fullHistory) notes.push(HISTORY_NOTE);
   return { text: upgraded, notes };
-}
-
-const oneLine = (value: unknown): string => JSON.stringify(value, null, 1).replace(/\n */g, " ");
-
-/** Properties go to the top, where they separate no comment from its setting. */
-function insertion(
-  text: string,
-  { offset, length, children = [] }: Node,
-  properties: readonly string[],
-): Edit {
-  const object = text.slice(offset, offset + length);
-  const separator = /\r?\n[ \t]*(?=")/.exec(object)?.[0] ?? /\r?\n/.exec(object)?.[0] ?? " ";
-  const [opening] = /^\{([ \t]*\/\/.*)?/.exec(object)!;
-  const content = properties.map((property) => separator + property).join(",") +
-    (children.length > 0 ? "," : " ");
-  return { offset: offset + opening.length, length: 0, content };
 }

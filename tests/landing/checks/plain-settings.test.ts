@@ -1,0 +1,103 @@
+/** `rerun`, `unchecked` and the other settings of level 0.13. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { takesNamesAsFilters } from "../../../src/landing/checks/runs/reported-files.ts";
+import { probeOf } from "../../../src/landing/lander/train/probes.ts";
+import { parseBranchConfig } from "../../../src/landing/settings/branch-config.ts";
+import { listChecks } from "../../../src/landing/settings/check-list.ts";
+import { project } from "./project.ts";
+import { openRunner, ticketFor } from "./setting.ts";
+
+const parse = (settings) =>
+  parseBranchConfig(Buffer.from(JSON.stringify({ requires: "0.13", ...settings })));
+const checksOf = (settings, paths = null, own = null) =>
+  listChecks(ticketFor(1, "c", own), parse(settings), undefined, paths);
+const commandsOf = (...args) => checksOf(...args).map(({ command }) => command);
+
+const SUITE = { run: "ava", rerun: "ava $AGENTQ_FAILED" };
+const setup = { run: "npm ci", inputs: ["package.json"] };
+
+test("unchecked applies to each check without paths of its own", () => {
+  const settings = {
+    verify: ["xo", SUITE, { run: "spell", paths: ["*.md"] }],
+    unchecked: ["/docs", "!/docs/*.js"],
+  };
+  assert.deepEqual(commandsOf(settings, ["docs/a.png"]), []);
+  assert.deepEqual(commandsOf(settings, ["docs/a.md"]), ["spell"]);
+  assert.deepEqual(commandsOf(settings, ["docs/a.js"]), ["xo", "ava"]);
+  assert.deepEqual(commandsOf(settings, ["docs/a.png", "a.js"]), ["xo", "ava"]);
+  const all = { verify: [SUITE], unchecked: ["**"] };
+  assert.deepEqual(commandsOf(all, ["agentq.json"]), ["ava"]);
+  assert.equal(parse({ verify: [SUITE], unchecked: [] }).checks[0].paths, null);
+});
+
+test("a ticket's command that equals a required check is that check", () => {
+  const checks = checksOf({ verify: ["xo", SUITE], unchecked: ["/docs"] }, ["docs/a"], "ava");
+  assert.deepEqual(checks.map(({ command, by }) => [command, by]), [["ava", "branch"]]);
+});
+
+test("the new keys need their level", () => {
+  for (const requires of [undefined, "0.12"]) {
+    assert.throws(
+      () => parse({ requires, verify: SUITE }),
+      /"rerun", which needs "requires": "0.13"/,
+    );
+    assert.throws(
+      () => parse({ requires, verify: "a", unchecked: [] }),
+      /"unchecked", which needs/,
+    );
+  }
+  assert.throws(() => parse({ verify: { run: "a", rerun: "" } }), /rerun.* is empty/);
+  assert.throws(() => parse({ verify: "a", unchecked: "docs" }), /not a list of path patterns/);
+});
+
+test("a plain string keeps setup, and a changed setup is checked", () => {
+  const [before, after] = [setup, { run: "npm i" }].map((setup) => parse({ setup, verify: "a" }));
+  assert.deepEqual([before.warnings, before.stopsOldLanders], [[], false]);
+  const checks = listChecks(ticketFor(1, "c", null), before, after);
+  assert.deepEqual(checks.map(({ setup }) => setup.command), ["npm ci", "npm i"]);
+  assert.equal(parse({ requires: "0.12", setup, verify: "a" }).setup, null);
+  assert.throws(() => parse({ setup: { run: "a", input: [] }, verify: "a" }), /unknown field/);
+  assert.match(parse({ verify: "a", protect: ["b"] }).warnings[0], /^"protect".*as an object/);
+});
+
+test("a runtime's version file runs every check, and below 0.13 changes no decision or id", () => {
+  const settings = { setup, verify: [{ run: "a", paths: ["/src"] }] };
+  assert.deepEqual(commandsOf(settings, ["web/.nvmrc"]), ["a"]);
+  const older = { ...settings, requires: "0.12" };
+  assert.deepEqual(commandsOf(older, ["web/.nvmrc"]), []);
+  // The id that 0.12.0 gives this check.
+  assert.equal(checksOf(older)[0].id, "b4a64263e6455a19");
+});
+
+test("a probe runs a rerun alone, and never the rerun of another suite", () => {
+  const checks = checksOf({ verify: ["make", SUITE, "pytest $AGENTQ_FAILED"] });
+  const probed = (check) => probeOf(check, [{ checks }], ["a.test.js"]).checks;
+  assert.deepEqual(probed(checks[1]), [checks[1]]);
+  assert.deepEqual(probed(checks[2]), [checks[0], checks[2]]);
+});
+
+test("names are filters only if the whole run has the same call of Jest or Vitest", () => {
+  for (
+    const [run, rerun, isFiltering] of [
+      ["npx jest --ci", "npx jest --ci $AGENTQ_FAILED", true],
+      ["cd web && vitest run", "cd web && tsc && vitest run $AGENTQ_FAILED", true],
+      ["jest unit", "jest $AGENTQ_FAILED", false],
+      ["jest -c unit.json", "jest $AGENTQ_FAILED", false],
+      ["pytest", "pytest $AGENTQ_FAILED", false],
+    ]
+  ) assert.equal(takesNamesAsFilters(run, rerun), isFiltering, run);
+});
+
+test("both commands reach the shell as they are written", async () => {
+  const run = "echo whole # a comment\necho FAIL t/a.test.js; exit 1\nsleep 0 &";
+  const rerun = "echo $AGENTQ_FAILED # a comment\nsleep 0 &";
+  const settings = JSON.stringify({ requires: "0.13", verify: [{ run, rerun }] });
+  const { machine, base, candidate } = project({ "agentq.json": settings });
+  const runner = await openRunner(machine);
+  const wanted = await runner.request(base, [candidate({ "t/a.test.js": "" })], null);
+  const { verify, report, failedTests: tests } = (await runner.run(wanted)).outcome;
+  assert.deepEqual([verify.cmd, report.split("\n")[0], tests], [run, "whole", ["t/a.test.js"]]);
+  const probe = (await runner.run({ ...wanted, subject: { ...wanted.subject, tests } })).outcome;
+  assert.deepEqual([probe.failed, probe.report], [null, "t/a.test.js"]);
+});
