@@ -34,14 +34,14 @@ test("the invariants hold while bad tickets fail quickly", async () => {
 
 const MUTATIONS = {
   "the lease on the lock": [
-    "lander/publish.ts",
+    "loop/publish.ts",
     "updates: [...more?.updates ?? [], lock]",
     "updates: more?.updates ?? [lock]",
   ],
   "the verdict key": [
     "train/cars.ts",
-    "digest(ticket.oid, ...inputs ? [before, after] : whole)",
-    "digest(ticket.oid)",
+    "digest(ticket.oid, ...inputs ? [before, after] : whole,",
+    "digest(ticket.oid,",
   ],
 };
 
