@@ -92,7 +92,8 @@ export const REPOSITORY_ERRORS = {
     exit: 1,
   },
   "hook-failed": {
-    hint: "Fix what the hook reports, or skip the hooks with --no-verify.",
+    hint:
+      "Fix what the hook reports, unless it has fixed the files itself. Then run the same command again.",
     exit: 1,
   },
   "filter-unavailable": {

@@ -126,6 +126,24 @@ scenario(
 );
 
 scenario(
+  "after a hook has fixed a file, the hint leads to a commit of the fixed file",
+  async () => {
+    const agent = await cloned(makeOrigin());
+    write(agent.dir, "x.py", "x=1\n");
+    hook(
+      agent,
+      "pre-commit",
+      'read x <x.py; [ "$x" = "x = 1" ] || { echo "x = 1" >x.py; exit 1; }',
+    );
+    const { error } = await runJson(agent, ["commit", "-m", "x"], 1);
+    assert.match(error.hint, /run the same command again/);
+    assert.doesNotMatch(error.hint, /--no-verify/);
+    await runJson(agent, ["commit", "-m", "x"]);
+    assert.equal(git(agent.dir, "show", "HEAD:x.py"), "x = 1");
+  },
+);
+
+scenario(
   "a file whose filter cannot be run is refused by name; a configured one is run",
   async () => {
     const pointer = `version https://git-lfs.github.com/spec/v1\noid sha256:${
