@@ -84,13 +84,25 @@ function behindGitFile(path: string, env: Env): { gitDir: string; commonDir: str
     "not-a-repository",
     `${path} points to ${gitDir}, which is not a git repository.`,
     {
-      hint: REPAIR,
+      hint: hintForMissing(gitDir, env),
       details: { path, gitDir },
     },
   );
 }
 
-const REPAIR = "If its repository moved, run git worktree repair (or git submodule update) there.";
+/** What to do if the git directory of a linked worktree or a submodule is not there. */
+function hintForMissing(gitDir: string, env: Env): string {
+  if (basename(dirname(gitDir)) !== "worktrees") {
+    return "In a container, mount the repository that holds that directory too. " +
+      "If this is a submodule and its repository moved, run git submodule update there.";
+  }
+  const commonDir = dirname(dirname(gitDir));
+  if (gitDirectory(commonDir, env) !== null) {
+    return `${commonDir} no longer lists this worktree. Make a new one there with git worktree add, and copy your changes into it.`;
+  }
+  return `In a container, mount the repository too, so that it is at ${commonDir}. ` +
+    "If the repository moved, run git worktree repair in its new place.";
+}
 
 function ceilings(env: Env): Set<string> {
   const found = new Set<string>();

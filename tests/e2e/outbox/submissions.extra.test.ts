@@ -317,7 +317,7 @@ scenario("two origins with the same relative path are not confused", async () =>
   assert.deepEqual(await own(one), [[0, "queued"]]);
 });
 
-scenario("submit in a worktree of a moved clone suggests git worktree repair", async () => {
+scenario("submit in a worktree without its repository suggests a mount or a repair", async () => {
   const origin = makeOrigin();
   const agent = makeAgent(origin);
   const tree = join(dirname(agent.dir), "tree");
@@ -326,7 +326,17 @@ scenario("submit in a worktree of a moved clone suggests git worktree repair", a
   const { error } = await runJson({ ...agent, dir: tree }, ["submit", "--no-wait"], 2);
   assert.equal(error.code, "not-a-repository");
   assert.match(error.message, /tree\/\.git points to .*, which is not a git repository/);
-  assert.match(error.hint, /git worktree repair/);
+  assert.match(error.hint, /git worktree repair in its new place/);
+  assert.ok(error.hint.includes(`mount the repository too, so that it is at ${agent.dir}/.git.`));
+  const moved = `${agent.dir}.moved`;
+  git(moved, "worktree", "repair");
+  await runJson({ ...agent, dir: tree }, ["diff"]);
+
+  // No repair helps once the repository has forgotten the worktree.
+  renameSync(tree, `${tree}.away`);
+  git(moved, "worktree", "prune");
+  const pruned = await runJson({ ...agent, dir: `${tree}.away` }, ["submit", "--no-wait"], 2);
+  assert.match(pruned.error.hint, /no longer lists this worktree.*git worktree add/);
 });
 
 scenario("a relative XDG_STATE_HOME is ignored", async () => {
