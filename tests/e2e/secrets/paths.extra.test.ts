@@ -46,6 +46,19 @@ scenario("a revert that brings a credential back is refused until it is accepted
   assert.deepEqual(files(), ["credentials.json"]);
 });
 
+scenario("a revert whose message was stopped takes the next message", async () => {
+  const { origin, ada, files } = newWorld();
+  agentCommit(ada, { bad: "x\n" });
+  await runJson(ada, ["submit"]);
+  await refusal(ada, ["revert", "0", "-m", `Revert it\n\nIt logs ${TOKENS.github}`]);
+  const { ticket } = await runJson(ada, ["revert", "0", "-m", "Revert it", "--no-wait"]);
+  // A commit that waits in the queue keeps its message.
+  assert.equal((await runJson(ada, ["revert", "0", "-m", "Other words"])).ticket, ticket);
+  assert.deepEqual(files(), []);
+  assert.equal(git(origin.dir, "log", "-1", "--format=%s", "main"), "Revert it");
+  assert.ok(!holds(origin.dir, TOKENS.github));
+});
+
 scenario("the MCP server's submit is guarded", async () => {
   const { origin, ada } = newWorld();
   write(ada.dir, "app.js", TOKENS.github);

@@ -128,14 +128,30 @@ export async function revertCommit(
   const settings = removesChecks ? await settingsCommit() : null;
 
   const title = message?.trim() || `Revert ${name}`;
-  // A waiting commit is always reused. A refused one may need another message.
-  if (old && !earlier?.landed && (!earlier || commitMessage(read(old)).startsWith(`${title}\n`))) {
-    return { commit: old, isRepeat: true, settings };
-  }
   const range = `${before.slice(0, 12)}..${landed.slice(0, 12)}`;
-  const body = `Revert ${what}, which landed as ${range}.\n${cameBack(earlier)}`;
-  const commit = await write(ref, read(before).tree, `${title}\n\n${body}`);
+  const text = `${title}\n\nRevert ${what}, which landed as ${range}.\n`;
+  // A waiting commit is always reused. One that was refused, or stopped before the queue, may need another message.
+  if (old && !earlier?.landed) {
+    const hasMessage = commitMessage(read(old)).startsWith(text);
+    if (hasMessage || !earlier && await isWaiting(session, old, signal)) {
+      return { commit: old, isRepeat: true, settings };
+    }
+  }
+  const commit = await write(ref, read(before).tree, text + cameBack(earlier));
   return { commit, isRepeat: false, settings };
+}
+
+async function isWaiting(
+  { queue, snapshot }: LandingSession,
+  commit: Oid,
+  signal: AbortSignal,
+): Promise<boolean> {
+  let entry = snapshot.queue;
+  while (entry !== null && entry.message.ticket >= snapshot.next) {
+    if (entry.message.candidate === commit) return true;
+    entry = await queue.chains.before("queue", entry, signal);
+  }
+  return false;
 }
 
 /**
