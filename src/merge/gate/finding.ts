@@ -13,6 +13,8 @@ export interface GateContext {
   readonly db: Overlay;
   readonly graph: CommitGraph;
   readonly tip: Oid;
+  /** Without it, no lost lines count as moved into what the candidate adds. */
+  readonly candidate?: Oid | undefined;
   readonly files: Files;
   readonly options: MergeOptions;
   /** The attributes of a path on the branch. A candidate cannot exempt its own files. */

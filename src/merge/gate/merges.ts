@@ -12,6 +12,8 @@ import { addedLines, type File } from "./files.ts";
 import { type DiffHunk, type Finding, findingId, type GateContext, keyOf } from "./finding.ts";
 import { hasWords } from "./lines.ts";
 import { type Loss, lossesIn, type MergedFile } from "./losses.ts";
+import { ownLinesSearch } from "./moved.ts";
+import { movedSummary } from "./report.ts";
 import { groupBy } from "../../platform/group-by.ts";
 
 /** What the merges of a candidate did. */
@@ -110,6 +112,7 @@ export function* reviewMerge(
   files.need(examined.flatMap((v) => [v.base, v.ours, v.theirs, v.result, v.latest]));
   const isElsewhere = (key: string): boolean =>
     files.addedLines(merged.tree, resolved.tree).has(key);
+  const findOwnLines = ownLinesSearch(context, merged, resolved);
 
   for (const { path, base, ours, theirs, result, latest } of examined) {
     const sides = sameVersion(ours, theirs)
@@ -144,14 +147,23 @@ export function* reviewMerge(
         return !canMove || !isMoved(context, merged.tree, resolved.tree, hunk);
       });
       if (losses.length === 0) continue;
-      review.decided.add(path).add(latest.path);
-      if (isGenerated(context.attributes(path))) continue;
+      const isExempt = isGenerated(context.attributes(path));
+      const standing = losses.filter(({ state }) => state === "standing");
+      // The second parent is the branch or other work that was merged in, so its lines never count as moved.
+      const movedTo = commit === merged.ours && !isExempt
+        ? findOwnLines(file, standing)
+        : undefined;
+      if (movedTo === undefined || standing.length < losses.length) {
+        review.decided.add(path).add(latest.path);
+      }
+      if (isExempt) continue;
       if (losses.some(({ state }) => state === "superseded")) {
         review.superseded.push({ merge: resolved.commit, path });
       }
-      const standing = losses.filter(({ state }) => state === "standing");
+      const warning = movedTo && { summary: movedSummary(latest.path, movedTo), isWarning: true };
       for (const group of groupBy(standing, ({ rule, kind }) => rule + kind).values()) {
-        review.findings.push(toFinding(context, merged, commit, file, group, resolved.noun));
+        const finding = toFinding(context, merged, commit, file, group, resolved.noun);
+        review.findings.push({ ...finding, ...warning });
       }
     }
   }

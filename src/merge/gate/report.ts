@@ -173,6 +173,10 @@ function restoringCommand(undone: readonly Finding[]): string {
   ).join(" && ");
 }
 
+/** The summary of a finding whose lines have moved from one file to another, or within a file. */
+export const movedSummary = (from: string, to: string): string =>
+  from === to ? "this file has renumbered the lines of" : `${shown(to)} now has the lines of`;
+
 /** One sentence for each finding that the gate lets through. */
 export const findingWarnings = (db: ObjectReader, findings: readonly Finding[]): string[] =>
   limitWarnings(findings, (finding) => {

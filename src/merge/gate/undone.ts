@@ -16,6 +16,7 @@ import { addedLines, type File, needObjects } from "./files.ts";
 import { type Finding, findingId, type GateContext } from "./finding.ts";
 import { type Loss, lossesIn } from "./losses.ts";
 import { isMoved, type Review } from "./merges.ts";
+import { isReleased } from "./moved.ts";
 import { messageOf, relands } from "./relanding.ts";
 
 export const RECENT_LANDINGS = 20;
@@ -30,6 +31,9 @@ export interface RecordedLanding {
 export const SAYS_REVERT: RegExp = /^(?:\S+: +|\[\S+\] +|[*-] +)?revert(?![\w-])/im;
 /** These words may also describe something else, as in "the theme reverts to light". */
 const MENTIONS_REVERT = /\brevert(?:s|ed|ing)\b/i;
+
+/** What becomes of a finding if the landing's files have moved into a changelog. */
+const RELEASED = { summary: "a changelog now has the text of", hunks: [], isWarning: true };
 
 /** One path that differs between two trees. It clears a landing for the next candidates without reading its trees. */
 const changedPath = createBoundedCache(1024).part<string, string>();
@@ -106,6 +110,7 @@ export function* findUndone(
       hunks: losses.flatMap(({ hunk }) => hunk ?? []),
       source: () => commit,
       ...(since !== graph.get(commit).parentOids[0] && { since }),
+      ...(isReleased(files, changes, tipTree, tree) && RELEASED),
     });
   }
   // A candidate that does nothing but undo landings is a revert. It may still be an accident.

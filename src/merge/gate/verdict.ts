@@ -77,7 +77,7 @@ export const LANDING_LABELS = { ours: "branch", theirs: "candidate" } as const;
 
 export function createContext(
   reader: CommitReader,
-  { tip, options = {}, generatorOf, extended, changelogUndo }: GateRequest,
+  { tip, candidate, options = {}, generatorOf, extended, changelogUndo }: GateRequest,
 ): GateContext {
   const db = overlay(reader);
   const graph = options.graph ?? commitGraph(reader, options.shallow);
@@ -85,6 +85,7 @@ export function createContext(
     db,
     graph,
     tip,
+    candidate,
     generatorOf,
     extended,
     changelogUndo,
@@ -142,9 +143,11 @@ function applyFlags(
   }));
   const used = new Set<string>();
   const seen = new Set<string>();
-  const open = findings.filter(({ id, paths, needsAccept }) => {
-    if (seen.has(id)) return false;
-    seen.add(id);
+  const open = findings.filter(({ id, paths, needsAccept, isWarning }) => {
+    // A warning must not hide a refusal of the same lines in another merge.
+    const key = isWarning ? `warning ${id}` : id;
+    if (seen.has(id) || seen.has(key)) return false;
+    seen.add(key);
     const covering = accepted.has(id)
       ? [accepted.get(id)]
       : paths.map((path) => dropped.find(({ matches }) => matches(path))?.flag);

@@ -6,19 +6,28 @@ import { serializeTree } from "../../../src/git/objects/tree.ts";
 import { checkGate, type GateRequest, type GateVerdict } from "../../../src/merge/gate.ts";
 import { overlay } from "../../../src/merge/overlay.ts";
 
-/** Files in the top directory: their content, or a mode and a content. */
+/** Files by path: their content, or a mode and a content. */
 export type Files = Record<string, string | [mode: number, content: string]>;
 
 export function history() {
   const missing = (oid: string): never => assert.fail(`${oid} is missing`);
   const db = overlay({ read: missing, has: () => false, stat: missing });
   let time = 1_700_000_000;
-  function commit(files: Files, parents: string[] = [], message = "change"): string {
-    const entries = Object.entries(files).map(([path, file]) => {
+  function treeOf(files: Files, folder = ""): string {
+    const inside = Object.keys(files).filter((path) => path.startsWith(folder));
+    const names = new Set(inside.map((path) => path.slice(folder.length).split("/")[0]!));
+    const entries = [...names].map((path) => {
+      const file = files[folder + path];
+      if (file === undefined) {
+        return { path, mode: 0o40000, oid: treeOf(files, `${folder}${path}/`) };
+      }
       const [mode, content] = typeof file === "string" ? [0o100644, file] : file;
       return { path, mode, oid: db.write("blob", Buffer.from(content)) };
     });
-    const tree = db.write("tree", serializeTree(entries));
+    return db.write("tree", serializeTree(entries));
+  }
+  function commit(files: Files, parents: string[] = [], message = "change"): string {
+    const tree = treeOf(files);
     const who = `A <a@b> ${time++} +0000`;
     return db.write(
       "commit",
