@@ -12,7 +12,7 @@ scenario(
   "Deno lands through the command and through the library",
   () =>
     withWorld(async ({ ada, titles }) => {
-      const page = readFileSync(join(root, "docs/guides/install.md"), "utf8");
+      const page = readFileSync(join(root, "docs/guides/other-installations.md"), "utf8");
       const [cli, library] = page.match(/^deno run .*/gm);
       const shell = `CHECKOUT='${root}'; PATH=$CHECKOUT/node_modules/deno:$PATH
       export DENO_NO_UPDATE_CHECK=1 AGENTQ_LEASE_TTL=60`;
