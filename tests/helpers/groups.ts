@@ -18,6 +18,7 @@ export const RELEASED_COMMITS = {
   "0.9.0": "405dcfdd64b97f6b2fe463d464a11df79791d50f",
   "0.10.0": "ae181677b6c452e0228f202f8483ffd1cc05eab9",
   "0.11.0": "4b0fbb640865950f726d351caed806ec99d105d5",
+  "0.12.0": "565d6ed56dc22b8e6f6a4674c869108a9d1bc071",
 };
 
 const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';

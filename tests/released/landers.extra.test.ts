@@ -16,9 +16,9 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-const OLDER = ["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0"];
+const OLDER = ["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"];
 
-for (const version of [...size(["0.5.0"], OLDER), "0.11.0"]) {
+for (const version of [...size(["0.5.0"], OLDER), "0.12.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -46,7 +46,10 @@ scenario(
   },
 );
 
-const SHARED_LEVELS = [...size([], [["0.9", "0.9.0"], ["0.9", "0.10.0"]]), ["0.11", "0.11.0"]];
+const SHARED_LEVELS = [...size([], [["0.9", "0.9.0"], ["0.9", "0.10.0"], ["0.11", "0.11.0"]]), [
+  "0.12",
+  "0.12.0",
+]];
 
 for (const [level, version] of SHARED_LEVELS) {
   scenario(`at level ${level}, ${version} and this version finish each other's tasks`, async () => {
@@ -71,6 +74,23 @@ for (const [level, version] of SHARED_LEVELS) {
   });
 }
 
+scenario("0.12.0 and this version finish each other's jobs in the origin", async () => {
+  const origin = makeOrigin();
+  const agent = makeAgent(origin);
+  const old = { binary: releasedBinary("0.12.0") };
+  const queue = (version, ...args: string[]) =>
+    runJson(agent, ["queue", ...args, "--backend", "origin:"], 0, version);
+
+  await queue({}, "create", "jobs");
+  for (const [id, producer, consumer] of [["old", old, {}], ["new", {}, old]]) {
+    await queue(producer, "enqueue", "jobs", `${id} data`, "--id", id);
+    assert.equal((await queue(consumer, "dequeue", "jobs", "--owner", "ada")).data, `${id} data`);
+    await queue(producer, "ack", "jobs", id, "--owner", "ada");
+  }
+  const { pending, processing } = await queue(old, "status", "jobs");
+  assert.deepEqual([pending, processing], [0, 0]);
+});
+
 const TOO_OLD = [
   ["0.5", "0.4.0"],
   ["0.6", "0.5.0"],
@@ -80,6 +100,7 @@ const TOO_OLD = [
   ["0.10", "0.9.0"],
   ["0.11", "0.10.0"],
   ["0.12", "0.11.0"],
+  ["0.13", "0.12.0"],
 ];
 
 for (const [requires, version] of [...sample(TOO_OLD.slice(0, -1), 6), TOO_OLD.at(-1)]) {

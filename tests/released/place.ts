@@ -63,6 +63,7 @@ export const FILE_BACKENDS = {
   store: "store:/mnt/store",
   v1: "v1:/mnt/v1",
   sqlite: "sqlite:/mnt/queues.db",
+  origin: "origin:/mnt/origin.git",
 };
 
 /** The pending messages of each job queue fixture, in order. A v1 directory holds only text. */

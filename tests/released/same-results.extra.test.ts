@@ -147,6 +147,7 @@ const RELEASES: Baseline[] = [
   { previous: "0.8.0", release: "0.9.0" },
   { previous: "0.9.0", release: "0.10.0" },
   { previous: "0.10.0", release: "0.11.0" },
+  { previous: "0.11.0", release: "0.12.0" },
 ];
 const OLDER = RELEASES.slice(0, -1);
 const BASELINES = [

@@ -335,22 +335,28 @@ since("0.9.0")("failures: stats name the failed commands and the flaky test", (v
   ], ["sh flaky.sh", 1]]);
 });
 
-since("0.11.0")("probes: the report shows them, and the refused task is repaired", (version) => {
-  const { dir, json, run } = unpack(`${version}/probes`);
-  git(dir, "clone", "-q", "origin.git", "clone");
-  git(join(dir, "clone"), "remote", "set-url", "origin", "/mnt/origin.git");
-  const clone = { cwd: "clone" };
+for (const [name, first, task] of [["probes", "0.11.0", 1], ["early-probes", "0.12.0", 2]]) {
+  since(first)(`${name}: the report shows them, and the refused task is repaired`, (version) => {
+    const { dir, json, run } = unpack(`${version}/${name}`);
+    const origin = join(dir, "origin.git");
+    git(dir, "clone", "-q", "origin.git", "clone");
+    git(join(dir, "clone"), "remote", "set-url", "origin", "/mnt/origin.git");
+    const clone = { cwd: "clone" };
 
-  run(["report", "--out", "/mnt/report.html"], clone);
-  assert.match(readFileSync(join(dir, "report.html"), "utf8"), /probe failed/);
-  git(join(dir, "clone"), "config", "user.name", "Ben");
-  git(join(dir, "clone"), "config", "user.email", "ben@example.com");
-  json(["reopen", "1"], clone);
-  git(join(dir, "clone"), "mv", "bad.txt", "good.txt");
-  commit(join(dir, "clone"), "Repair", { "good.txt": "good\n" });
-  assert.equal(json(["submit"], clone).number, 1);
-  assert.ok(filesOfMain(join(dir, "origin.git")).includes("good.txt"));
-});
+    run(["report", "--out", "/mnt/report.html"], clone);
+    assert.match(readFileSync(join(dir, "report.html"), "utf8"), /probe failed/);
+    git(join(dir, "clone"), "config", "user.name", "Ben");
+    git(join(dir, "clone"), "config", "user.email", "ben@example.com");
+    json(["reopen", String(task)], clone);
+    git(join(dir, "clone"), "mv", "bad.txt", "good.txt");
+    commit(join(dir, "clone"), "Repair", { "good.txt": "good\n" });
+    assert.equal(json(["submit"], clone).number, task);
+    assert.ok(filesOfMain(origin).includes("good.txt"));
+    // Each result carries the length of early probes forward.
+    const { agentq } = JSON.parse(git(origin, "log", "-1", "--format=%B", "refs/weave/main/done"));
+    if (name === "early-probes") assert.ok(agentq.recent.probeMs > 0);
+  });
+}
 
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {
   const { dir } = unpack(`${version}/labels`);
@@ -408,7 +414,8 @@ function checkJobs({ run, json }, version: string, name: string, backend: string
 }
 
 for (const [name, backend] of Object.entries(FILE_BACKENDS)) {
-  forEachVersion(`${name}: pending, taken and dead messages are read and settled`, (version) => {
+  const first = name === "origin" ? "0.12.0" : "0.1.0";
+  since(first)(`${name}: pending, taken and dead messages are read and settled`, (version) => {
     checkJobs(unpack(`${version}/${name}`), version, name, backend);
   });
 }

@@ -1,10 +1,10 @@
 /**
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
  * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0),
- * ea6c0734 (0.6.0), feb46023 (0.7.0), defb6e5c (0.8.0), 405dcfdd (0.9.0), ae181677 (0.10.0)
- * and 4b0fbb64 (0.11.0). Never write them again to make a test pass.
+ * ea6c0734 (0.6.0), feb46023 (0.7.0), defb6e5c (0.8.0), 405dcfdd (0.9.0), ae181677 (0.10.0),
+ * 4b0fbb64 (0.11.0) and 565d6ed5 (0.12.0). Never write them again to make a test pass.
  *
- *   git worktree add ../released 4b0fbb64 && ../released/compile.sh
+ *   git worktree add ../released 565d6ed5 && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -270,6 +270,29 @@ function writeProbes(): void {
   archive("probes", dir, "origin.git");
 }
 
+/**
+ * Task 0 made the check known as slow. An early probe then showed that task 2 breaks the test of task 1. It was refused,
+ * and the others landed. The file that slows the check is not in the archive.
+ */
+function writeEarlyProbes(): void {
+  const verify = [{ run: "sh run.sh $AGENTQ_FAILED" }];
+  const settings = { requires: "0.12", verify, parallel: 8, batch: 16, method: "squash" };
+  const { dir, submit, agentq } = landingPlace({
+    "agentq.json": JSON.stringify(settings),
+    "run.sh": "[ $# != 0 ] || [ ! -e /mnt/slow ] || sleep 16\n" +
+      'sh tests/a.test.sh || { echo "FAIL tests/a.test.sh"; exit 1; }\n',
+    "tests/a.test.sh": "true\n",
+  });
+  writeFileSync(join(dir, "slow"), "");
+  submit({ "one.txt": "one\n" }, []);
+  submit({ "tests/a.test.sh": "test ! -e bad.txt\n" }, ["--no-wait"]);
+  for (const name of ["bad", "two"]) submit({ [`${name}.txt`]: `${name}\n` }, ["--no-wait"]);
+  agentq(["land"]);
+  const results = git(join(dir, "origin.git"), "log", "refs/weave/main/done");
+  for (const field of [/"earlyMs"/, /"probeMs"/]) assert.match(results, field);
+  archive("early-probes", dir, "origin.git");
+}
+
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
 async function writeLabels(): Promise<void> {
   const repo = await startFake(github);
@@ -293,6 +316,9 @@ function writeJobs(name: string, backend: string): string {
   const { dir, run } = makePlace(binary, 0);
   const queue = (args: string[], input = "") =>
     run(["queue", ...args, "--backend", backend], { input });
+  if (name === "origin") {
+    git(dir, "init", "-q", "--template=", "-b", "main", "--bare", "origin.git");
+  }
   queue(["create", "jobs"]);
   queue(["create", "team/empty"]);
   for (const id of ["dead", "taken"]) {
@@ -333,6 +359,7 @@ mkdirSync(fixture(""));
 writeFileSync(fixture("surface.txt"), formatSurface(await surfaceOf(checkout, binary)));
 writeFailures();
 writeProbes();
+writeEarlyProbes();
 writeChains("chains", "sha1");
 writeChains("sha256", "sha256");
 writeTaskNotes();

@@ -29,8 +29,8 @@ for (
     "0.4.0",
     "0.5.0",
     ...sample(["0.6.0", "0.7.0", "0.8.0"], 3),
-    ...size([], ["0.9.0", "0.10.0"]),
-    "0.11.0",
+    ...size([], ["0.9.0", "0.10.0", "0.11.0"]),
+    "0.12.0",
   ]
 ) {
   scenario(`the files of ${version} become today's, and land`, async () => {
@@ -109,7 +109,19 @@ for (const version of size(["0.3.0"], ["0.2.0", "0.3.0", "0.4.0"])) {
   });
 }
 
-for (const version of ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"]) {
+for (
+  const version of [
+    "0.4.0",
+    "0.5.0",
+    "0.6.0",
+    "0.7.0",
+    "0.8.0",
+    "0.9.0",
+    "0.10.0",
+    ...size([], ["0.11.0"]),
+    "0.12.0",
+  ]
+) {
   scenario(
     `the instructions of ${version} for approvals and labels stay of their kind`,
     async () => {
