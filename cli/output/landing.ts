@@ -24,7 +24,7 @@ import type {
 } from "../../src/landing/client/commands/schemas.ts";
 import { formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
-import { excerpt, failureExcerpt, fold } from "./short.ts";
+import { checkExcerpt, excerpt, failureExcerpt, fold } from "./short.ts";
 import { conflictReport } from "./conflicts.ts";
 import { withNewChecks } from "./trial.ts";
 import { asPredicate, warningLine } from "./states.ts";
@@ -117,48 +117,78 @@ export function describeResult(
         `${flagsNote(result)}\n${
           indent(withNewChecks([...contentsOf(result), ...notes], result, room - 1))
         }`;
-    case "refused": {
-      const log = result.machine === undefined
-        ? []
-        : [`For the whole output, run ${spell("show", ticket!, { log: true })}`];
-      const { body, steps } = splitReport(result);
-      const advice = result.broken?.advice ?? result.advice ?? [];
-      log.unshift(...meanwhile, ...remarks, ...steps, ...advice.map(escapeLine));
-      if (result.refusedBefore !== undefined && !result.decision) {
-        log.unshift(
-          "This commit was refused for the same reason before.",
-        );
-      }
-      if (result.combine) {
-        const { failed, fix, command } = result.combine;
-        log.push(
-          `Only if task ${fix} is the fix for task ${failed}, make them one: ${
-            escapeLine(command)
-          }`,
-        );
-      }
-      if (result.giveUp && result.giveUp !== result.command) {
-        log.push(`To give this task up instead, run ${escapeLine(result.giveUp)}`);
-      }
-      const details = refusalDetails(
-        withEachFileOnce({ ...result, report: body }),
-        notes,
-        room - 1 - log.length,
-        `${spell("show", ticket!)} prints more`,
-      );
-      if (task) {
-        const commands = [result.command, result.giveUp, result.combine?.command];
-        const ending = indent(log.flatMap((line) => withCommandBelow(line, commands)));
-        // The list of conflicts has a heading of its own.
-        if (result.reason === REASONS.merge && result.files.length > 0) {
-          return `${details.join("\n")}\n${ending}`;
-        }
-        return `${task} ${describeState(result)}\n${indent(details)}${ending}`;
-      }
-      return `ticket ${ticket}: ${describeEnd(result)}\n` +
-        indent([...details, ...log]);
-    }
+    case "refused":
+      return describeRefusal(result, task, { notes, remarks: [...meanwhile, ...remarks], room });
   }
+}
+
+/** @param task its name, if the first line is not for a script */
+function describeRefusal(
+  result: ResultDocument,
+  task: string | null,
+  { notes, remarks, room }: { notes: readonly string[]; remarks: readonly string[]; room: number },
+): string {
+  const { body, steps } = splitReport(result);
+  const show = spell("show", result.ticket!);
+  const choices = rarerChoices(result);
+  // Below `requires` 0.7, `show` does not know the choices.
+  const hasOneStep = room !== Infinity && choices.length > 1 && result.command !== undefined &&
+    result.number !== undefined;
+  // The step of a blocked task comes after a line about the failure below it.
+  const cause = task && result.blockedBy !== undefined && steps.length > 1 ? steps.shift() : null;
+  const isRepeated = result.refusedBefore !== undefined && !result.decision;
+  const ending = [
+    ...isRepeated ? ["This commit was refused for the same reason before."] : [],
+    ...remarks,
+    ...steps,
+    ...(result.broken?.advice ?? result.advice ?? []).map(escapeLine),
+    ...hasOneStep
+      ? [`For ${result.machine === undefined ? "" : "more output and "}other choices, run ${show}`]
+      : choices,
+  ];
+  const details = refusalDetails(
+    withEachFileOnce({ ...result, report: hasOneStep ? withoutTry(body, result) : body }),
+    notes,
+    room - 1 - ending.length,
+    `${show} prints more`,
+    { saysMore: hasOneStep },
+  );
+  if (!task) {
+    return `ticket ${result.ticket}: ${describeEnd(result)}\n${indent([...details, ...ending])}`;
+  }
+  const commands = [result.command, result.giveUp, result.combine?.command];
+  const advice = indent(ending.flatMap((line) => withCommandBelow(line, commands)));
+  // The list of conflicts has a heading of its own.
+  if (result.reason === REASONS.merge && result.files.length > 0) {
+    return `${details.join("\n")}\n${advice}`;
+  }
+  const headline = cause ? capitalize(cause) : `${task} ${describeState(result)}`;
+  return `${headline}\n${indent(details)}${advice}`;
+}
+
+const capitalize = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+
+/** What a reader may do in place of a refusal's next step. */
+function rarerChoices({ ticket, machine, combine, giveUp, command }: ResultDocument): string[] {
+  const choices: string[] = [];
+  if (machine !== undefined) {
+    choices.push(`For the whole output, run ${spell("show", ticket!, { log: true })}`);
+  }
+  if (combine) {
+    const condition = `Only if task ${combine.fix} is the fix for task ${combine.failed}`;
+    choices.push(`${condition}, make them one: ${escapeLine(combine.command)}`);
+  }
+  if (giveUp && giveUp !== command) {
+    choices.push(`To give this task up instead, run ${escapeLine(giveUp)}`);
+  }
+  return choices;
+}
+
+/** The last line of a failed check's report offers `try`, which is one of the rarer choices too. */
+function withoutTry(report: string, { candidate }: ResultDocument): string {
+  const lines = report.split("\n");
+  const isOffer = lines.at(-1)!.endsWith(spell("try", { candidate: short(candidate) }));
+  return isOffer ? lines.slice(0, -1).join("\n") : report;
 }
 
 /** Below `requires` 0.7, the lists stay as weave prints them. */
@@ -255,7 +285,10 @@ export function flagsNote(
 /** How many paths are listed before a report, if there is room. */
 const LISTED = 50;
 
-/** The paths, report and notes of a refusal in `room` lines. The report gets about half of them or more. */
+/**
+ * The paths, report and notes of a refusal in `room` lines. The report gets about half of them or more.
+ * @param options.saysMore the caller's own last line says how to see more
+ */
 export function refusalDetails(
   { reason, files, regions, report }: Pick<
     ResultDocument,
@@ -264,6 +297,7 @@ export function refusalDetails(
   notes: readonly string[],
   room: number,
   more: string,
+  { saysMore = false } = {},
 ): string[] {
   const share = Math.floor(room / 6);
   const listed = Math.min(LISTED, share);
@@ -273,10 +307,13 @@ export function refusalDetails(
   ];
   const before = [...firstOf(files, shownPath), ...firstOf(regions, shownRegion)];
   const after = fold(notes, share);
-  const shorten = reason === REASONS.verify || reason === REASONS.timeout
-    ? failureExcerpt
-    : excerpt;
-  return [...before, ...shorten(report, room - before.length - after.length, more), ...after];
+  const left = room - before.length - after.length;
+  if (reason === REASONS.verify) {
+    return [...before, ...checkExcerpt(report, left, saysMore ? null : more), ...after];
+  }
+  // After a timeout, the passing tests show how far the check has come.
+  const shorten = reason === REASONS.timeout ? failureExcerpt : excerpt;
+  return [...before, ...shorten(report, left, more), ...after];
 }
 
 /** @param state the flag that a suggested command needs to find the state directory */

@@ -5,7 +5,11 @@
  * are held until the result shows how many lines are left.
  */
 import type { ProgressEvent } from "../../src/landing/client/commands/mod.ts";
-import { MACHINE_IS_BUSY, shortenLog } from "../../src/landing/client/commands/presentation.ts";
+import {
+  MACHINE_IS_BUSY,
+  shortenFailure,
+  shortenLog,
+} from "../../src/landing/client/commands/presentation.ts";
 import type { Progress } from "./progress.ts";
 
 export const MAX_LINES = { success: 10, failure: 60 } as const;
@@ -14,6 +18,8 @@ export const MAX_LINES = { success: 10, failure: 60 } as const;
 const AT_ONCE = { notice: 5, warning: 7 } as const;
 const MAX_HELD = { notice: 3, warning: 50 } as const;
 const MAX_LINE_LENGTH = 2000;
+/** A longer excerpt of a failed check loses its empty lines. A lower limit for all lines could hide the assertion. */
+const SHORT_CHECK_LINES = 30;
 
 export interface ShortOutput {
   onProgress(event: ProgressEvent): void;
@@ -94,4 +100,19 @@ export function failureExcerpt(output: string, room: number, more: string): stri
   const lines = excerpt(output, Infinity, more);
   if (lines.length <= room) return excerpt(output, room, more);
   return [...shortenLog(lines.join("\n"), { lines: room - 1 }).split("\n"), `… shortened; ${more}`];
+}
+
+/**
+ * Like {@link failureExcerpt}, for a check that has failed. It leaves out the passing tests.
+ * @param more null if the caller says how to see the rest
+ */
+export function checkExcerpt(output: string, room: number, more: string | null): string[] {
+  const all = excerpt(output, Infinity, "");
+  if (room === Infinity || all.length === 0) return all;
+  const whole = all.join("\n");
+  const isShort = shortenFailure(whole, {}).split("\n").length <= SHORT_CHECK_LINES;
+  const text = isShort ? whole : all.filter((line) => line.trim() !== "").join("\n");
+  const shown = shortenFailure(text, { lines: room });
+  if (shown === text || more === null) return shown.split("\n").map(clip);
+  return [...shortenFailure(text, { lines: room - 1 }).split("\n"), `… shortened; ${more}`];
 }

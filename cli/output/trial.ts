@@ -37,7 +37,7 @@ export function trialLines({ trial, hosted }: InitDocument): string[] {
   ];
 }
 
-/** Fits a landing's notes and new checks into `room` lines. Lines are joined, since any of them may count the tests. */
+/** Fits a landing's notes and new checks into `room` lines. */
 export function withNewChecks(
   notes: readonly string[],
   { newChecks = [] }: ResultDocument,
@@ -46,10 +46,18 @@ export function withNewChecks(
   const share = Math.max(1, Math.floor((room - notes.length) / newChecks.length));
   const lines = newChecks.flatMap(({ command, ms, output }) => {
     const title = `new check passed in ${formatDuration(ms)}: ${escapeLine(command)}`;
-    return fold(
-      [title, ...(output || "(no output)").split("\n").map((line) => `  ${line}`)],
-      share,
-    );
+    return [title, ...lastLines(output || "(no output)", share - 1).map((line) => `  ${line}`)];
   });
   return fold([...notes, ...lines], room);
+}
+
+const TEST_COUNT = /\b\d+ (?:tests?|pass)|\b(?:tests?|pass):? +\d/i;
+
+/** They begin earlier if they would otherwise lack the number of tests, which shows that the check is worth having. */
+function lastLines(output: string, count: number): string[] {
+  const lines = output.split("\n");
+  const last = Math.max(0, lines.length - count);
+  const counted = lines.findLastIndex((line) => TEST_COUNT.test(line));
+  const first = counted < 0 ? last : Math.min(counted, last);
+  return lines.slice(first, first + count);
 }

@@ -72,6 +72,18 @@ snapshot("a failed check", async ({ ada, ben }, record) => {
   await record(ben, "log");
 });
 
+snapshot("a check that fails after one that passes", async ({ ada, ben }, record) => {
+  await ben(`printf 'echo "old.js:1:1 error: too long"' > lint.sh
+    printf 'echo "✔ adds"; test ! -e bad || { echo "✘ rounds: expected 2, got 1"; exit 1; }' > test.sh
+    echo '{"requires": "0.12", "verify": [{"run": "sh lint.sh"}, {"run": "sh test.sh"}]}' > agentq.json
+    save Checks old.js; git push -q`);
+  await ada("git pull -q");
+  await ben(`save "Shorten a function" old.js; ${SUBMIT}`);
+  await ada(`save "Round totals" bad; ${SUBMIT}; save "Add search" search; ${SUBMIT}`);
+  await record(ada, "wait", 1);
+  await record(ada, "show 1");
+});
+
 snapshot("a conflict", async ({ ada, ben }, record) => {
   await ben(`save "Add coupons" list; agentq submit`);
   assert.match(

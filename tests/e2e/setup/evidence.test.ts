@@ -35,7 +35,7 @@ The checks fail in a clean checkout.
   );
   const { trial } = await runJson(agent, [...TRY, "--clean"], 1, { env });
   assert.doesNotMatch(JSON.stringify(trial), /q7Zr/);
-  assert.match(trial.report, /^installed\nwrong\na required check .* exited 1: echo wrong/);
+  assert.match(trial.report, /^wrong\na required check .* exited 1: echo wrong/);
 });
 
 const DENO = {
@@ -103,7 +103,8 @@ scenario("a landing shows the last lines of its new checks, where they ran", asy
   });
   await runJson(agent, ["init"]);
   const { stdout, stderr } = await run(agent, SET_UP, { env: { API_TOKEN: "q7Zr41madeUp" } });
-  assert.match(stdout, /new check passed in \S+: make test\n {4}0 passing\n[^]*…\n$/);
+  assert.match(stdout, /new check passed in \S+: make test\n {4}0 passing\n(?: {4}\S+\n)*$/);
+  assert.match((await run(agent, ["wait", "0", "--progress"])).stdout, /^ {4}7\n {4}…\n$/m);
   assert.ok((stderr + stdout).trimEnd().split("\n").length <= 10, stderr + stdout);
   assert.equal((await runJson(newAgent(), ["wait", "0"])).newChecks, undefined);
 

@@ -34,7 +34,8 @@ story("a fix that became a task can be combined with the failed one", async ({ a
     `save One one.c; ${SUBMIT}; agentq land; ${FIX}; ${SUBMIT} -m Fix; agentq wait`,
     1,
   );
-  await ada(`${hintAfter("is the fix for task 0", text)}; agentq wait --all`);
+  const choices = await ada(hintAfter("other choices", text));
+  await ada(`${hintAfter("is the fix for task 0", choices)}; agentq wait --all`);
   assert.deepEqual(titles(), ["One"]);
 });
 
@@ -95,7 +96,8 @@ story("another branch counts for wait --all and for cancel", async ({ ada, ben }
   await ben(`git push -q origin main:release; save One one; ${SUBMIT}`);
   await ada(`agentq start --branch release; save Hot hot.c; ${SUBMIT}; agentq start`);
   assert.match(await ada("agentq cancel 0", 64), /--branch release or --branch main/);
-  await ada(hintAfter("To give this task up", await ada("agentq wait --all", 1)));
+  const choices = await ada(hintAfter("other choices", await ada("agentq wait --all", 1)));
+  await ada(hintAfter("To give this task up", choices));
   assert.match(await ada("save Forgotten two; agentq wait --all", 1), /"Forgotten"/);
   await ada("agentq wait --all --leave-unsubmitted");
 });

@@ -14,8 +14,7 @@ test("a ticket does not land its refused parent, and a repair on top moves down 
       `ticket 1: refused ID: blocked by another task
   task 0 "Search" was refused: verify command failed.
   task 1 is built on it, and is queued again with its repair. To repair task 0, run: agentq reopen 0
-  Only if task 1 is the fix for task 0, make them one: agentq submit --candidate ID --include ID --title Search --again
-  To give this task up instead, run agentq abandon 1 --keep-above
+  For other choices, run agentq show 1
 `,
     );
     await ada("echo x > helper; agentq submit -m Search");

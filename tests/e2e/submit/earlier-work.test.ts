@@ -75,7 +75,8 @@ for (const [choice, landed] of [["docs"], ["docs", "version"]].entries()) {
 test("a refusal says how to give the task up, and keeps later work", () =>
   withWorld(async ({ ada, files }) => {
     const refusal = await ada("save Broken broken.c; agentq submit", 1);
-    await ada(/To give this task up instead, run (.*)/.exec(refusal)[1]);
+    const choices = await ada(/other choices, run (.*)/.exec(refusal)[1]);
+    await ada(/To give this task up instead, run (.*)/.exec(choices)[1]);
     await ada("save Worse worse.c; agentq submit --no-wait; save Grammar docs");
     await ada(`${(await ada.json("wait 1")).giveUp}; agentq submit`);
     assert.deepEqual(files(), ["docs"]);

@@ -336,11 +336,11 @@ describe("verifying", () => {
     assert.equal(existsSync(`${log}.not`), false);
   });
 
-  test("a report has the start and the end of all checks, and what failed", async () => {
+  test("a report has the start and the end of the check that failed, and of no other", async () => {
     const lines = (from: number, to: number) =>
       `i=${from}; while [ $i -lt ${to} ]; do echo $i; i=$((i+1)); done`;
-    const config = JSON.stringify({ verify: [lines(0, 150), lines(150, 250)] });
-    const { result } = await verify(config, `${lines(250, 300)}; exit 3`);
+    const config = JSON.stringify({ verify: [lines(900, 950), lines(950, 999)] });
+    const { result } = await verify(config, `${lines(0, 300)}; exit 3`);
     const report = (result as Refusal).report.split("\n");
     const range = (from: number, to: number) =>
       Array.from({ length: to - from }, (_, i) => `${from + i}`);

@@ -4,6 +4,7 @@
  * that a flood of one mark cannot hide another.
  */
 import { Buffer } from "node:buffer";
+import { passingLines } from "./passing-tests.ts";
 
 export interface Line {
   /** The position in the whole log, from 0. */
@@ -43,6 +44,8 @@ const STEP = { after: 1, before: 2, fromEnd: 2, fromStart: 6, repetition: 4, wor
 const REACH = { after: 30, before: 8, fromStart: 20, repetitions: 25 } as const;
 /** Tools sum up at the end, and so does agentq. This many lines from there come first. */
 const SUMMARY_LINES = 5;
+/** A report may end with this many of agentq's notes, such as one about the machine. They come on top of the summary. */
+const MAX_NOTES = 12;
 
 const MAX_LINE_BYTES = 2048;
 /** The space reserved for one note about omitted lines or bytes. */
@@ -136,9 +139,11 @@ export interface Candidates {
 
 /** The nearest lines that fit, in order, with a note in the place of each omission. */
 export function chooseLines({ start, failures, end, total }: Candidates, limit: Limit): string[] {
+  const closingNotes = end.slice(-SUMMARY_LINES - MAX_NOTES)
+    .filter(({ text }) => text.startsWith("agentq: ")).length;
   const nearestFirst = [
     ...end.slice(-limit.lines).reverse().map((line, i) =>
-      ranked(line, i < SUMMARY_LINES ? 0 : i * STEP.fromEnd)
+      ranked(line, i < SUMMARY_LINES + closingNotes ? 0 : i * STEP.fromEnd)
     ),
     ...failures,
     ...start.map((line) => ranked(line, line.number * STEP.fromStart)),
@@ -187,17 +192,27 @@ export function foldRepeats(lines: readonly string[]): string[] {
 }
 
 /** Shortens a log, or a report that is already an excerpt of one. */
-export function shortenLog(
+export const shortenLog = (log: string, limit: Partial<Limit>): string =>
+  shorten(log, limit, new Set());
+
+/** Like {@link shortenLog}, but it omits the lines of passing tests even if there is room for them. */
+export const shortenFailure = (log: string, limit: Partial<Limit>): string =>
+  shorten(log, limit, passingLines(log.split("\n")));
+
+/** @param unwanted the indexes of lines to omit in any case */
+function shorten(
   log: string,
   { lines = Infinity, bytes = Infinity }: Partial<Limit>,
+  unwanted: ReadonlySet<number>,
 ): string {
   const texts = log.split("\n");
-  if (texts.length <= lines && Buffer.byteLength(log) <= bytes) return log;
+  if (unwanted.size === 0 && texts.length <= lines && Buffer.byteLength(log) <= bytes) return log;
   const all: Line[] = [];
   let number = 0;
-  for (const text of texts) {
+  for (const [index, text] of texts.entries()) {
     const omitted = OMITTED.exec(text);
     if (omitted) number += Number(omitted[1]);
+    else if (unwanted.has(index)) number++;
     else all.push({ number: number++, text });
   }
   const finder = createFailureFinder();

@@ -89,7 +89,8 @@ export async function execute(
   const hide = redactorFor(job.secrets);
   const log = options.log === undefined ? null : openLog(options.log, hide);
   const warn = options.onWarning ?? ((text: string) => log?.write(`agentq: ${text}\n`));
-  let excerpt: Excerpt;
+  /** A pass reports the output of all commands, and a failure only that of the first command that failed. */
+  let excerpts: { ofRun: Excerpt; ofStep: Excerpt };
   let firstFailure: Failure | null = null;
   let recorder: StepRecorder | null = null;
   const steps = new Map<Step, StepResult>();
@@ -99,7 +100,10 @@ export async function execute(
   let passLines: Set<string> | null = null;
   const blocks = splitBlocks(hide, job.secrets, (block, isRedacted) => {
     log?.write(block);
-    if (firstFailure === null) excerpt.add(block);
+    if (firstFailure === null) {
+      excerpts.ofRun.add(block);
+      excerpts.ofStep.add(block);
+    }
     recorder?.add(block);
     if (passLines !== null && passLines.size < MAX_PASS_LINES) {
       for (const line of block.split(/\r?\n/).filter(reportsPass)) passLines.add(line);
@@ -179,7 +183,10 @@ export async function execute(
     ms += result.ms;
     if (recorder) steps.set(step, recorder.end(result));
     if (result.exit !== 0) return { step, result };
-    if (firstFailure === null) excerpt.passed();
+    if (firstFailure === null) {
+      excerpts.ofRun.passed();
+      excerpts.ofStep = createExcerpt(hide);
+    }
     return null;
   }
 
@@ -207,7 +214,7 @@ export async function execute(
   }
 
   async function runAll(checks: readonly Check[]): Promise<Failure | null> {
-    excerpt = createExcerpt(hide);
+    excerpts = { ofRun: createExcerpt(hide), ofStep: createExcerpt(hide) };
     ms = 0;
     checkStarts = {};
     firstFailure = null;
@@ -316,7 +323,7 @@ export async function execute(
           log?.write(`${REUSED}\n`);
           job.checks.forEach((check) => notePass(check));
         }
-        const report = excerpt.report(reused ? [REUSED] : []);
+        const report = excerpts.ofRun.report(reused ? [REUSED] : []);
         return { ...verdict, failed: null, flaky: [...flaky], report, reused };
       }
       assertNotInterrupted(failure);
@@ -329,11 +336,11 @@ export async function execute(
         const output = stripColour(new TextDecoder().decode(failure.result.tail));
         const notes = [...caveatsFor(job.caveats, `${step.command}\n${output}`), warning]
           .concat(load.caveat() ?? []).filter(Boolean);
-        const report = excerpt.report(
+        const report = excerpts.ofStep.report(
           [summary, ...notes.map((text) => `agentq: ${text}`)].map(hide),
         );
         const failed = { check: step.id, exit, timedOut };
-        const names = timedOut ? {} : namesOfFailure(job, step, excerpt.failureLines());
+        const names = timedOut ? {} : namesOfFailure(job, step, excerpts.ofStep.failureLines());
         const port = reportsPortError(output) && { hasPortError: true };
         return { ...verdict, failed, flaky: [], report, ...names, ...port };
       }

@@ -14,7 +14,7 @@ export {
 export { describeProcess } from "../../reports/process-name.ts";
 export { hostOfMachine } from "../../checks/runs/machine-name.ts";
 export { refusalsWithoutWithdrawn } from "../../reports/withdrawals.ts";
-export { shortenLog } from "../../checks/runs/excerpt.ts";
+export { shortenFailure, shortenLog } from "../../checks/runs/excerpt.ts";
 export {
   describeMeanwhile,
   describeUnconfirmed,

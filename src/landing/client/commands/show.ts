@@ -126,13 +126,14 @@ async function showTicket(
   if (result && !result.message.landed) {
     const decision = await decisionOn(queue, snapshot, result.message, context.signal);
     if (decision) document.decision = decision;
-    const { stepFinder, withStep } = await import("../submission/conclude/step.ts");
+    const { choicesBeside, stepFinder, withStep } = await import("../submission/conclude/step.ts");
     if (document.result!.broken) {
       const { withCurrentOffer } = await import("../submission/sharing/failed-reverts.ts");
       document.result = await withCurrentOffer(context, session, document.result!);
     }
     const step = await stepFinder(context, session)(document.result!, result.message);
-    document.result = withStep(document.result!, step);
+    const choices = choicesBeside(context, queue, document.result!, step);
+    document.result = { ...withStep(document.result!, step), ...choices };
   }
   if (document.result?.landed && document.result.landed !== snapshot.tip) {
     const { howUndone } = await import("../submission/conclude/standing.ts");

@@ -73,7 +73,7 @@ export async function waitForTicket(
     onResult: (entry) => {
       options.onResult?.(entry);
       if (numberOf(entry) === ticket) result = entry;
-      else if (!entry.message.landed) {
+      else if (!entry.message.landed && !isBlocked(entry)) {
         options.onNote?.(refusal(queue, entry));
       }
     },
@@ -130,12 +130,14 @@ export async function waitForTicket(
   return result;
 }
 
+/** Such a refusal only follows from another one, which should be read first. The task below may also have been reopened. */
+const isBlocked = ({ message: { reason, agentq } }: ResultEntry): boolean =>
+  reason === REASONS.blocked || reason === REASONS.holdsCancelled && agentq?.number !== undefined;
+
 function refusal(
   queue: Queue,
   { message: { ticket, candidate, reason, agentq } }: ResultEntry,
 ): string {
-  // The task below may only have been reopened.
-  if (reason === REASONS.holdsCancelled && agentq?.number !== undefined) reason = REASONS.blocked;
   return `${taskOrTicketName(agentq?.number, ticket)}: refused ${
     candidate.slice(0, 12)
   }: ${reason} ` +

@@ -1,7 +1,7 @@
 /** The failure of a ticket that has no result yet. Confirming it takes further runs, and an agent can use that time. */
 import { numberOf } from "../../queue/chain/chain.ts";
 import type { UnconfirmedFailure } from "../../checks/runs/failure-notice.ts";
-import { shortenLog } from "../../checks/runs/excerpt.ts";
+import { shortenFailure } from "../../checks/runs/excerpt.ts";
 import { withoutLeftovers } from "../../checks/runs/leftovers.ts";
 import { covers, type Fact, hasFailed } from "./facts.ts";
 import { findingsAt, isOpen, type Train, waitingCars } from "./train.ts";
@@ -69,7 +69,7 @@ export function unconfirmedFailure(
     last,
     ...(tasks && { tasks }),
     machine,
-    report: shortenLog(withoutLeftovers(report), REPORT_LIMIT),
+    report: shortenFailure(withoutLeftovers(report), REPORT_LIMIT),
     ...(isNarrowed && { isNarrowed }),
   };
 }

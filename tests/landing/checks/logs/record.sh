@@ -38,6 +38,16 @@ tool_mocha() {
   record mocha mocha
 }
 
+tool_ava() {
+  echo '{}' >package.json
+  ln -s "$(dirname "$(command -v ava)")/.." node_modules
+  {
+    echo 'import test from "ava";'
+    each "test('reports error @ without failing', (t) => t.is(1@ === 1100 ? 5 : 4, 4, '$message'));"
+  } >all.test.mjs
+  record ava ava all.test.mjs
+}
+
 tool_pytest() {
   export PYTEST_DISABLE_PLUGIN_AUTOLOAD=1
   each "def test_reports_error_@():\n    assert 1@ != 1100, '$message'" >test_all.py
@@ -84,7 +94,7 @@ tool_cc() {
   LC_ALL=C record cc make -k CFLAGS=-Wall $(seq -f error-%g.o 80 120)
 }
 
-for tool in ${*:-node jest vitest mocha pytest go cargo ctest tsc cc}; do
+for tool in ${*:-node jest vitest mocha ava pytest go cargo ctest tsc cc}; do
   project=$(mktemp -d)
   (cd "$project" && "tool_$tool")
   rm -rf "$project"

@@ -1,4 +1,5 @@
 /** Gathers the facts of a refusal for the table of next steps, and puts its answer into the refusal's document. */
+import { spell } from "../../../../advice/spell.ts";
 import { isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -11,6 +12,7 @@ import {
   withoutWaysOut,
 } from "../../../queue/chain/report-parser.ts";
 import type { Queue } from "../../../queue/chain/snapshot.ts";
+import { isEnabled } from "../../../settings/requires.ts";
 import { isRevertCommit } from "../../../lander/integrate/revert-merge.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { isBlockedBy } from "../../../clone/tasks/alternatives.ts";
@@ -19,6 +21,7 @@ import { holds, orElse } from "../../../clone/tasks/holdings.ts";
 import { type Ledger, needByReason } from "../../../clone/tasks/ledger/derive.ts";
 import { sharedFactsOf } from "../../../clone/tasks/ledger/document.ts";
 import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
+import { wordsFor } from "../../../clone/tasks/naming.ts";
 import { refreshTasks } from "../../../clone/tasks/refresh.ts";
 import type { NextStep, OwnFacts, RefusalFacts } from "../../../clone/tasks/refusal/facts.ts";
 import { stepAfterRefusal } from "../../../clone/tasks/refusal/table.ts";
@@ -26,6 +29,7 @@ import { isInQueue, type Task, tasksBelow } from "../../../clone/tasks/task.ts";
 import { ELSEWHERE } from "../../../clone/tasks/worktree-id.ts";
 import { isManagedByJj } from "../../../clone/working-copy/state.ts";
 import { flagsForNumbers, ledgerFrom, readerOf } from "../sharing/lookup.ts";
+import { offerToCombine } from "./combine.ts";
 import { installFactsOf } from "./own-check.ts";
 
 /** This clone's record of the ticket's task. */
@@ -114,6 +118,22 @@ export function stepFinder(context: Context, view: QueueView): StepFinder {
     });
     return stepAfterRefusal({ ...refusalFactsOf(context, document, stored), own, shared });
   };
+}
+
+/** For `show`: the choices besides the step, which only the task's own clone has. */
+export function choicesBeside(
+  context: Context,
+  queue: Queue,
+  document: ResultDocument,
+  step: NextStep,
+): Pick<ResultDocument, "giveUp" | "combine"> {
+  if (!needsStep(document) || step.do === "nothing" || step.do === "approve") return {};
+  const task = recordOf(context, queue, document);
+  if (task === undefined || task.worktree === ELSEWHERE) return {};
+  const combine = step.do === "run" && isEnabled(task, "unseenRefusals") &&
+    offerToCombine(tasksOf(context).list(), task);
+  const giveUp = spell("abandon", { keepAbove: true }, ...wordsFor(task));
+  return { giveUp, ...(combine && { combine }) };
 }
 
 /** For a stream of results, each of which is new. It makes no request. */
