@@ -21,6 +21,7 @@ test("conditions become a rerun, with the builds that a probe ran", () => {
     [[skip("npx xo"), `npx ava ${F}`], ["npx xo", { run: "npx ava", rerun: `npx ava ${F}` }]],
     [[`cd a && make && ${skip("lint && tsc")}`, `cd b && ${skip("lint")}`, `npm test -- ${F} && ${skip("docs")}`, "e2e"],
       ["cd a && make && lint && tsc", "cd b && lint", { run: "npm test && docs", rerun: `(cd a && make) && npm test -- ${F}` }, "e2e"]],
+    [[skip("go test -run 'A|B'"), `pnpm exec vitest ${F}`], ["go test -run 'A|B'", { run: "pnpm exec vitest", rerun: `pnpm exec vitest ${F}` }]],
     [["pytest ${AGENTQ_FAILED:-tests/} -x"], [{ run: "pytest tests/ -x", rerun: `pytest ${F} -x` }]],
     [[`npm test -- ${F} --ci`], [{ run: "npm test -- --ci", rerun: `npm test -- ${F} --ci` }]],
     [[`make test \${AGENTQ_FAILED:+"TESTS=${F}"}`], [{ run: "make test", rerun: `make test "TESTS=${F}"` }]],
@@ -34,6 +35,7 @@ test("commands whose meaning could change stay, with a note", () => {
       [`make && ${skip("lint || true")}`, `ava ${F}`],
       [skip("lint"), `sh -c 'ava "${F}"'`],
       ["make # builds", `ava ${F}`],
+      [`sh -c 'make && ${skip("lint || true")} && tsc'`, `ava ${F}`],
       ["serve &", `ava ${F}`],
       [`ava ${F}\nreport`],
     ]

@@ -13,12 +13,14 @@ const DEFAULT = /\$\{AGENTQ_FAILED:-([^{}]*)\}/g;
 const ALTERNATIVE = / \$\{AGENTQ_FAILED:\+([^{}]*)\}/g;
 /** A `--` that other operands follow must stay. */
 const OPERAND = / -- \$AGENTQ_FAILED(?=$|\)| &&)| \$AGENTQ_FAILED(?=$|[ )])/g;
+const QUOTED = /\\.|'[^']*'|"(?:\\.|[^"\\])*"/g;
 /** Stands where a probe skips a command. */
 const SKIPPED = "\0";
 
 /** Only in a list with nothing but `&&` does a command mean the same without its condition. */
 function isPlainList(script: string): boolean {
-  return !/[;|&#\n]|\b(exit|exec|return)\b/.test(script.replaceAll("&&", ""));
+  const parts = script.replace(QUOTED, "_").split("&&");
+  return parts.every((part) => !/[;|&#\n'"]|^ *(exit|exec)\b/.test(part));
 }
 
 function inWholeRun(script: string): string {
@@ -44,7 +46,9 @@ export function withReruns(commands: readonly string[]): Respelled[] | null {
   const checks: Respelled[] = [];
   for (const [index, command] of commands.entries()) {
     const run = inWholeRun(command);
-    if (run.includes("AGENTQ_FAILED") || run !== command && !isPlainList(run)) return null;
+    const guarded = [...command.matchAll(GUARD)].map(([, body]) => body!);
+    if (run.includes("AGENTQ_FAILED")) return null;
+    if (run !== command && ![run, ...guarded].every(isPlainList)) return null;
     if (!takesFailedFiles(command)) {
       checks.push({ run });
       continue;
