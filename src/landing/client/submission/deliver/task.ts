@@ -3,9 +3,13 @@ import { spell } from "../../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import { upstreamOf } from "../../call/upstream.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import type { After, Follows } from "../../../queue/chain/message-schemas.ts";
+import { branchConfigEntry } from "../../../settings/branch-config.ts";
+import { requirementAt } from "../../../settings/read-requirement.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import { isPlaceholder } from "../../../lander/integrate/title.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
@@ -56,7 +60,7 @@ export async function deliverAsTask<T>(
   const { after, follows } = how === "push"
     ? linksOf(admission, store, claim, request)
     : { after: request.after, follows: undefined };
-  const shared = isEnabled(admission, "sharedTasks") || undefined;
+  const shared = sharesTask(admission, candidate) || undefined;
   const author = before?.imported?.author ?? request.author;
   // Other clones list a task under this subject, so it is the title that will land.
   const needsSubject = shared && !request.title &&
@@ -97,6 +101,18 @@ export async function deliverAsTask<T>(
     await (await import("./cancel.ts")).cancelIfClosed(context, session!, ticket, follows);
   }
   return delivered;
+}
+
+/** Whether the task gets a number. The set-up goes by its own settings, because the branch has none yet. */
+export function sharesTask(admission: Admission, candidate: Oid): boolean {
+  if (admission.requires) return isEnabled(admission, "sharedTasks");
+  const { objects } = admission.context.repository();
+  return orElse(false, () => {
+    if (!isEnabled(requirementAt(objects, candidate), "sharedTasks")) return false;
+    const tip = upstreamOf(admission);
+    return tip !== null &&
+      branchConfigEntry(objects, parseCommit(objects.read(tip).data, tip).tree) === null;
+  });
 }
 
 /** The fields by which a ticket names the earlier ones of its task, and those below it. */

@@ -3,7 +3,6 @@ import { isDeepStrictEqual } from "node:util";
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { outboxOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { isEnabled } from "../../../settings/requires.ts";
 import type { SubmitPlace } from "../../../clone/outbox/matching.ts";
 import { recordClaim } from "../../../clone/tasks/claim.ts";
 import { updateTicket } from "../../../clone/tasks/events.ts";
@@ -19,6 +18,7 @@ import type { Pipeline, Prepared } from "../types.ts";
 import { ORIGIN_ERRORS } from "../../../../errors/origin.ts";
 import { placeAsSet } from "./offline.ts";
 import { isRedeliverable } from "./redeliverable.ts";
+import { sharesTask } from "./task.ts";
 import { spell } from "../../../../advice/spell.ts";
 import {
   faultFrom,
@@ -79,7 +79,7 @@ export async function keepUnsent(
       await noteFault(store, place, candidate, error, context.signal);
       return await addFlags(store, recorded, request);
     }
-    shared = isEnabled(admission, "sharedTasks") || undefined;
+    shared = sharesTask(admission, candidate) || undefined;
     const admitted = await admit(admission, request);
     if ("superseded" in admitted || !admitted.task?.commits.length || admitted.task.isResolution) {
       return;
