@@ -88,7 +88,7 @@ export const STATUS: Descriptions = {
   "unfit.machine": "The machine's name.",
   "unfit.ticket": "The ticket that it leaves to others.",
   "unfit.why": "What failed there.",
-  typicalDurationMs: "How long the checks of the newest tickets took.",
+  typicalDurationMs: "How long recent checks took. Landings without a run do not count.",
   tickets: "The tickets from `next` on, oldest first and at most `--limit`.",
   "tickets.ticket": "The ticket's number.",
   "tickets.number": "With `requires` 0.7: the number of its task.",
@@ -111,7 +111,7 @@ export const STATUS: Descriptions = {
   "tickets.author": "The candidate's author.",
   "tickets.worktree": "Git's name for the linked worktree that it came from.",
   "tickets.estimatedWaitMs":
-    "The expected time until its result, counted from the start of the runs in progress.",
+    "The expected time until its result, counted from the start of the runs in progress. Null behind an unsettled failure.",
   submissions: "The submissions to this queue that this machine's outbox still records.",
   "submissions.submission": "The submission's id.",
   "submissions.candidate": "The commit that was submitted.",

@@ -337,10 +337,13 @@ export function describeFlush(document: FlushDocument, state: Flags): string {
 
 const SIGN = { ok: "ok  ", warn: "warn", fail: "FAIL", skip: "skip" } as const;
 
+/** `pins` is the name that scripts know from the JSON. */
 export function describeDoctor({ checks }: DoctorDocument): string {
   return checks.map(({ status, name, message, hint }) =>
     // Indentation keeps a line of a path or of a server's message from looking like a check.
-    `${SIGN[status]}  ${name}: ${message}${hint && status !== "ok" ? `\n${hint}` : ""}`
+    `${SIGN[status]}  ${name === "pins" ? "checks" : name}: ${message}${
+      hint && status !== "ok" ? `\n${hint}` : ""
+    }`
       .replaceAll("\n", "\n      ")
   ).join("\n");
 }

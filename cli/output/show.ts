@@ -8,7 +8,9 @@ import type {
 } from "../../src/landing/client/commands/schemas.ts";
 import {
   describeDecision,
+  describeProcess,
   HOST,
+  hostOfMachine,
   splitReport,
   wordForReason,
 } from "../../src/landing/client/commands/presentation.ts";
@@ -36,15 +38,15 @@ export function describeTicket(shown: ShowDocument): string {
     ["author", shown.author ?? null],
 
     ["worktree", shown.worktree ?? null],
-    ["submitter", shown.submitter],
+    ["submitter", describeProcess(shown.submitter)],
     ["submitted", time(shown.submittedAt)],
     ["verify", shown.verifyCmd],
     ["check", shown.check],
     ["dropped", shown.drops.length > 0 ? shown.drops.map(shownPath).join(", ") : null],
     ["approved by", shown.approvedBy ?? null],
     ["decision", shown.decision ? describeDecision(shown.decision) : null],
-    ["lander", shown.result?.lander ?? null],
-    ["checked on", shown.result?.machine ?? null],
+    ["lander", shown.result?.lander ? describeProcess(shown.result.lander) : null],
+    ["checked on", shown.result?.machine ? hostOfMachine(shown.result.machine) : null],
     ["method", shown.result?.method ?? null],
     ["started", time(shown.result?.startedAt ?? null)],
     ["ended", time(shown.result?.endedAt ?? null)],
@@ -85,10 +87,6 @@ function withoutOutdated(
 ): ResultDocument {
   if (result.outcome !== "refused") return result;
   const { body } = splitReport(result);
-  // The output of a failure that has been repaired is only of interest with `--log`.
-  if (latest?.landed && result.machine) {
-    return { ...result, report: "", broken: undefined, command: undefined };
-  }
   if (latest || decision) return { ...result, report: body, broken: undefined, command: undefined };
   return result;
 }
@@ -123,7 +121,7 @@ export function describeLog({ ticket, result, log, logSoFar, checking }: ShowDoc
       result.report.replace(/^/gm, "  ");
   }
   return `the log of ticket ${ticket} is not in this state directory: its checks ran on ` +
-    `${escapeLine(result.machine)}. Run ${
+    `${escapeLine(hostOfMachine(result.machine))}. Run ${
       spell("show", ticket, { log: true })
     } there; old logs are deleted.` +
     (result.outcome === "refused"

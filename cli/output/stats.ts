@@ -1,7 +1,9 @@
 /** The text and Prometheus output of `stats`. */
 import {
   hostOfMachine,
+  machineAmong,
   refusalsWithoutWithdrawn,
+  shownRate,
   summarize,
 } from "../../src/landing/client/commands/presentation.ts";
 import type { StatsDocument } from "../../src/landing/client/commands/schemas.ts";
@@ -23,7 +25,8 @@ function summaryLines(stats: StatsDocument): string[] {
 }
 
 export function describeStats(stats: StatsDocument, isOfPeriod = false): string {
-  const { tickets, first, last, from, to, landedPerHour, runsPerTicket } = stats;
+  const { tickets, first, last, from, to, runsPerTicket } = stats;
+  const landedPerHour = shownRate(stats);
   const queue = escapeLine(`${stats.url} ${stats.branch}`);
   const current = describeCurrent(stats);
   if (tickets === 0) {
@@ -65,7 +68,10 @@ export function describeStats(stats: StatsDocument, isOfPeriod = false): string 
     ),
     ...counts("Flaky checks", stats.flaky.map(({ command, count }) => [command, count])),
     ...stats.unfitMachines
-      ? counts("Unfit machines", stats.unfitMachines.map(({ machine, count }) => [machine, count]))
+      ? counts(
+        "Unfit machines",
+        stats.unfitMachines.map(({ machine, count }) => [unfitName(stats, machine), count]),
+      )
       : [],
     ...current,
   ].join("\n");
@@ -83,16 +89,28 @@ function describeOutcomes(
   ].join(", ");
 }
 
+const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? "" : "s"}`;
+
 function taskFigures({ tasks }: StatsDocument): [string, string][] {
   if (tasks === undefined) return [];
-  const spread = tasks.byTickets.map(({ tickets, count }) => `${count} took ${tickets}`).join(", ");
+  const spread = tasks.byTickets.map(({ tickets, count }) =>
+    `${counted(count, "task")} needed ${counted(tickets, "ticket")}`
+  ).join(", ");
   return [
     ["Tasks", `${tasks.landed} of ${tasks.count} landed`],
     ["Tickets per task", `${tasks.ticketsPerTask.toFixed(2)} (${spread})`],
   ];
 }
 
-function describeCurrent({ current }: StatsDocument): string[] {
+/** An unfit clone keeps its id beside another clone of its host. */
+function unfitName({ unfitMachines = [], current }: StatsDocument, id: string): string {
+  const named = [...unfitMachines, ...current?.unfit ?? [], ...current?.finishedRuns ?? []];
+  return machineAmong(id, named.map(({ machine }) => machine));
+}
+
+function describeCurrent(stats: StatsDocument): string[] {
+  const { current } = stats;
   if (current === undefined) return [];
   const { stages, branchFailure, unfit = [], finishedRuns = [], withdrawn = 0 } = current;
   const counts = new Map<string, number>();
@@ -108,7 +126,7 @@ function describeCurrent({ current }: StatsDocument): string[] {
     ...branchFailure
       ? [`The branch fails its own checks; see ticket ${branchFailure.ticket}.`]
       : [],
-    ...unfit.map(({ machine, why }) => `${machine} is unfit: ${why}`),
+    ...unfit.map(({ machine, why }) => `${unfitName(stats, machine)} is unfit: ${why}`),
     ...finishedRuns.map(({ last, machine }) =>
       `A run for ticket ${last} has finished on ${hostOfMachine(machine)} and waits for a caller.`
     ),

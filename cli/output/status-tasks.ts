@@ -1,8 +1,10 @@
 /** Turns the tickets and open tasks of `status` into one row for each task. */
 import {
+  describeProcess,
   describeTimeLeft,
   hostOfMachine,
   liveRuns,
+  machineAmong,
   slowRunAhead,
   timeLeft,
 } from "../../src/landing/client/commands/presentation.ts";
@@ -18,9 +20,14 @@ export const isLanding = ({ lock }: StatusDocument, now: number): boolean =>
 export const isStopped = ({ paused, rewound, configError }: StatusDocument): boolean =>
   paused !== null || rewound || configError !== null;
 
-/** An unfit clone keeps its id, because another clone on its machine may be healthy. */
-export const machineIn = ({ unfit = [] }: StatusDocument, id: string): string =>
-  unfit.some(({ machine }) => machine === id) ? id : hostOfMachine(id);
+/** An unfit clone keeps its id beside another clone of its host, which may be healthy. */
+export function machineIn(
+  { unfit = [], runs, finishedRuns = [] }: StatusDocument,
+  id: string,
+): string {
+  if (!unfit.some(({ machine }) => machine === id)) return hostOfMachine(id);
+  return machineAmong(id, [...unfit, ...runs, ...finishedRuns].map(({ machine }) => machine));
+}
 
 /** A ticket whose lander has gone silent is waiting again. */
 export function stageNow(
@@ -67,20 +74,14 @@ function queuedRow(status: StatusDocument, ticket: Ticket, now: number): TaskRow
     const left = timeLeft(status, ticket.ticket, estimatedWaitMs, now);
     notes.push(describeTimeLeft(left) ?? "soon");
   }
-  if (ticket.progress) notes.push(withHostNames(status, ticket.progress));
+  if (ticket.progress) notes.push(ticket.progress);
   return {
     section: "queue",
     number: ticket.number ?? ticket.ticket,
     state: STAGE_WORDS[stage],
-    from: ticket.worktree ?? ticket.author ?? ticket.submitter,
+    from: ticket.worktree ?? ticket.author ?? describeProcess(ticket.submitter),
     title: (ticket.title || ticket.subject)?.replace(/\s+/g, " ") ?? "-",
     since: ticket.submittedAt,
     note: notes.join(", "),
   };
 }
-
-const withHostNames = (status: StatusDocument, progress: string): string =>
-  status.runs.reduce(
-    (text, { machine }) => text.replaceAll(machine, () => machineIn(status, machine)),
-    progress,
-  );

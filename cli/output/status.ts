@@ -6,6 +6,7 @@ import {
   describeAsked,
   describeProcess,
   describeWindow,
+  listHolders,
   liveRuns,
   taskOrTicketName,
 } from "../../src/landing/client/commands/presentation.ts";
@@ -79,9 +80,9 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
   }
   if (paused) {
     add(
-      `landing is paused${
-        paused.allowUrgent ? ", except for urgent tickets," : ""
-      } by ${paused.by}${paused.reason ? `: ${paused.reason}` : ""}`,
+      `landing is paused${paused.allowUrgent ? ", except for urgent tickets," : ""} by ${
+        describeProcess(paused.by)
+      }${paused.reason ? `: ${paused.reason}` : ""}`,
       `To continue, run ${spell("resume")}`,
     );
   }
@@ -102,7 +103,9 @@ export function problemsOf(status: StatusDocument, now: number): Problem[] {
   }
   for (const { machine, ticket, why } of status.unfit ?? []) {
     add(
-      `${machine} is unfit and leaves ${nameIn(status, ticket)} to other machines: ${why}`,
+      `${machineIn(status, machine)} is unfit and leaves ${
+        nameIn(status, ticket)
+      } to other machines: ${why}`,
       `Repair that machine, or run ${spell("land")} on another one.`,
     );
   }
@@ -202,7 +205,7 @@ export function describeQueue(status: StatusDocument, now: number): string[] {
   }
   const holders = status.jobSlots?.holders ?? [];
   if (holders.length > status.runs.filter(({ expiresAt }) => expiresAt === null).length) {
-    lines.push(`job slots on this machine: held by ${holders.join(" and ")}`);
+    lines.push(`job slots on this machine: held by ${listHolders(holders)}`);
   }
   if (status.tickets.some(({ waitReason }) => waitReason === "slot")) {
     lines.push(

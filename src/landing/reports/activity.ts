@@ -4,12 +4,14 @@
  */
 import type { ChainReader, ResultEntry } from "../queue/chain/chain.ts";
 import type { Breakage } from "../queue/chain/message-schemas.ts";
+import type { Result } from "../queue/chain/messages.ts";
+import { reusedPassIn } from "../queue/chain/report-parser.ts";
 import type { Queue, Snapshot } from "../queue/chain/snapshot.ts";
 import type { Control } from "../queue/lease/control.ts";
 import { checkDuration } from "./durations.ts";
 import type { StatusDocument } from "./schemas.ts";
 import { lifetimeOf } from "../lander/train/claims.ts";
-import type { PostedFact } from "../lander/train/facts.ts";
+import { HOST, type PostedFact } from "../lander/train/facts.ts";
 
 export type RunInProgress = StatusDocument["runs"][number];
 
@@ -122,11 +124,22 @@ export function branchFailure(
 export const describeAsked = ({ ticket, who }: Breakage["asked"]): string =>
   `The agent of ticket ${ticket} (${who.slice(0, 200)}) was asked to repair it. `;
 
-/** The mean time that the checks of recent tickets took. Conflicts end early and do not count. Null if unknown. */
+/** A conflict has no run, and neither has a landing that no check reads or whose checks `try` had passed. */
+function hasRunChecks({ landed, report = "", agentq }: Result): boolean {
+  if (!landed) return Boolean(agentq?.verify);
+  return (Boolean(agentq?.verify) || agentq?.run?.machine === HOST) &&
+    reusedPassIn(report).length === 0;
+}
+
+/**
+ * The mean time of the runs that decided recent tickets, or else the time that the newest result has carried forward.
+ * Null if unknown.
+ */
 export function typicalDuration(recent: readonly ResultEntry[]): number | null {
-  const times = recent.flatMap(({ message: { landed, agentq } }) =>
-    agentq && (landed || agentq.verify) ? [checkDuration(agentq)] : []
+  const times = recent.flatMap(({ message }) =>
+    message.agentq && hasRunChecks(message) ? [checkDuration(message.agentq)] : []
   );
+  if (times.length === 0) return recent[0]?.message.agentq?.recent?.runMs || null;
   const mean = times.reduce((sum, ms) => sum + ms, 0) / times.length;
   return Number.isFinite(mean) ? Math.round(mean) : null;
 }

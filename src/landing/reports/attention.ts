@@ -5,6 +5,7 @@ import { describeAsked } from "./activity.ts";
 import { type Markup, markup } from "./html.ts";
 import type { OpenResult } from "./open-tasks.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
+import { describeProcess } from "../queue/chain/process-name.ts";
 
 const MAX_TASKS = 50;
 const MAX_LABEL = 200;
@@ -44,10 +45,11 @@ function brokenSection(
   return markup`<section id="broken" class="section"><h2>The branch fails its own checks</h2><p>${check}${next}</p></section>`;
 }
 
-function pausedSection({ reason }: NonNullable<Attention["paused"]>): Markup {
+function pausedSection({ by, reason }: NonNullable<Attention["paused"]>): Markup {
+  const who = describeProcess(by).slice(0, MAX_LABEL);
   const why = reason && `: ${reason.slice(0, MAX_LABEL)}`;
   const next = markup`To continue, run <code>${spell("resume")}</code>`;
-  return markup`<section id="paused" class="section"><h2>Landing is paused${why}</h2><p>${next}</p></section>`;
+  return markup`<section id="paused" class="section"><h2>Landing is paused by ${who}${why}</h2><p>${next}</p></section>`;
 }
 
 function taskSection(

@@ -7,6 +7,7 @@ import { wordForReason } from "../clone/tasks/ledger/states.ts";
 import { type Attention, attentionSection } from "./attention.ts";
 import { summarySection } from "./costs/section.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
+import { shownRate } from "./rate.ts";
 import type { Bypassed, StatsDocument } from "./schemas.ts";
 import { type Row, timeline } from "./timeline.ts";
 import { refusalsWithoutWithdrawn } from "./withdrawals.ts";
@@ -34,7 +35,8 @@ dl.cards > * { flex: auto; }
 #summary { margin-top: 12px; }
 #summary summary { margin: 4px 0; }
 .finding { margin-left: 1.06em; }
-#summary .legend { margin: 0 0 8px -14px; }
+#summary .legend { display: flex; flex-wrap: wrap; gap: 0 14px; margin: 0 0 8px; }
+#summary .legend i { margin-left: 0; }
 .shares { display: flex; gap: 2px; height: 18px; margin: 6px 0; border-radius: 4px; overflow: hidden; }
 .cards > *, .section, #summary { padding: 10px 14px; background: var(--card); border: 1px solid var(--line); border-radius: 8px; }
 dd { margin: 0; font-size: 22px; font-weight: 600; }
@@ -97,9 +99,10 @@ export function renderPage(
     (sum, one) => sum + (one.tickets - 1) * one.count,
     0,
   );
+  const rate = shownRate(stats);
   const figures: [string, string | number | null][] = [
     ["Tasks landed", `${landed} of ${Math.max(landed, tickets - repeats)}`],
-    ["Landed per hour", stats.landedPerHour && Number(stats.landedPerHour.toPrecision(3))],
+    ["Landed per hour", rate && Number(rate.toPrecision(3))],
     ["Runs per ticket", stats.runsPerTicket?.toFixed(2) ?? null],
     ["Queued now", waiting],
   ];

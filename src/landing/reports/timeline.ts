@@ -17,6 +17,7 @@ import { formatTime, type Markup, markup, percent } from "./html.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { hostOfMachine } from "../checks/runs/machine-name.ts";
 import type { Withdrawal } from "./withdrawals.ts";
+import { describeProcess } from "../queue/chain/process-name.ts";
 
 const SECTION_TICKETS = 25;
 const OPEN_SECTIONS = 2;
@@ -294,10 +295,11 @@ function machineRows(rows: readonly Row[], axis: Axis): Markup[] {
 
 function ticketRow(row: Row, section: readonly Row[], axis: Axis | null): Markup {
   const { ticket, state, submittedAt, startedAt, endedAt, run, details } = row;
+  const who = row.author ?? describeProcess(row.submitter);
   const [subject, author, reason] = [
     row.subject ?? row.candidate.slice(0, 12),
     // The worktrees of one clone have the same author, and the column shows only the start.
-    row.worktree ? `${row.worktree} (${row.author ?? row.submitter})` : row.author ?? row.submitter,
+    row.worktree ? `${row.worktree} (${who})` : who,
     row.word === "refused" ? `refused: ${row.reason}` : row.word ?? row.reason,
   ].map((text) => text.slice(0, MAX_LABEL)) as [string, string, string];
   const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endOfChecks(row))];

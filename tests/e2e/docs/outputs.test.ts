@@ -30,7 +30,6 @@ const replayAs = ({ dir, state }, steps, standIns = []) =>
       [state, "/home/ada/.local/state/agentq"],
       [/(?<=^lander: process )\d+ on \S+/gm, "4182 on laptop"],
       [/\S+(?= \(this machine\))/g, "laptop"],
-      [/(?<= on )\S+-[0-9a-f]{8}\b/g, "laptop-c6ed5394"],
       // A busy machine can take long enough for this notice.
       [/^waiting for .* so far\n/gm, ""],
       ...standIns,

@@ -132,7 +132,7 @@ scenario(
       assert.match(await ben("agentq log --since 12h --long"), /^4 .* failing +Add cart$/m);
       assert.match(
         await ben("agentq stats"),
-        /^Tasks: +2 of 5 landed\nTickets per task: 1.20 \(4 took 1, 1 took 2\)$/m,
+        /^Tasks: +2 of 5 landed\nTickets per task: 1.20 \(4 tasks needed 1 ticket, 1 task needed 2 tickets\)$/m,
       );
       const statusIn = (name) => ada(`cd '${trees}/${name}'; agentq status`);
       assert.match(

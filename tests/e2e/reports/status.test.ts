@@ -33,7 +33,7 @@ scenario("status reports a missing lander, a pause or use by weave on its first 
   await runJson(agent, ["pause", "--reason", "release"]);
   assert.match(
     await text(agent),
-    /^problem: landing is paused by \S+: release\n.*agentq resume\n\n/,
+    /^problem: landing is paused by .+ <\S+@\S+>: release\n.*agentq resume\n\n/,
   );
   await runJson(agent, ["resume"]);
   weaveLandAll(origin, agent.dir);

@@ -95,6 +95,22 @@ test("a check's duration leaves out the wait for its result", async () => {
   assert.match(readFileSync(path, "utf8"), /Took 2m 00s/);
 });
 
+test("the usual time counts only runs of a check", async () => {
+  const usual = async (...tickets) =>
+    (await runJson(readerOf(tickets), ["status"])).typicalDurationMs;
+  const unchecked = (more) => landing(3, 3, 3, "laptop", { verify: null, run: undefined, ...more });
+  assert.equal(await usual(landing(1, 3, 3, "laptop"), unchecked()), 2 * MINUTE);
+  assert.equal(await usual(unchecked({ recent: { runMs: MINUTE, failureRate: 0 } })), MINUTE);
+  assert.equal(await usual(unchecked()), null);
+});
+
+test("a short span has no hourly rate, except in the JSON", async () => {
+  const [brief, long] = [2, 30].map((end) => readerOf([landing(1, 2, end, "laptop")]));
+  assert.doesNotMatch((await run(brief, ["stats"])).stdout, /per hour/);
+  assert.equal((await runJson(brief, ["stats"])).landedPerHour, 30);
+  assert.match((await run(long, ["stats"])).stdout, /^Throughput: +2 landed per hour$/m);
+});
+
 test("a probe is no run, but explains a wait", async () => {
   const probe = {
     machine: "laptop",
@@ -123,6 +139,7 @@ test("the clones and the processes of a machine go by its one name", async () =>
     /^lander: process 4182 on my-laptop \(.*\nchecking: task 2 on my-laptop for /m,
   );
   assert.equal((await runJson(reader, ["status"])).runs[0].machine, running.machine);
+  assert.match((await run(reader, ["show", "0"])).stdout, /^checked on: my-laptop$/m);
   const { path } = await runJson(reader, ["report", "--out", "report.html"]);
   assert.deepEqual(readFileSync(path, "utf8").match(/Runs on [^<]*/g), ["Runs on my-laptop"]);
 });

@@ -1,4 +1,5 @@
 /** How messages name runs, and the waits for them. */
+import { groupBy } from "../../../platform/group-by.ts";
 import type { RunSubject } from "./types.ts";
 
 const MAX_NAMED = 6;
@@ -19,8 +20,24 @@ export function labelOf(
   return control ? `without ${label}` : label;
 }
 
+/** The holders of slots that name no task. */
+export const TRIAL_RUN = "a trial run";
+export const UNNAMED_RUN = "another run";
+
+/** Names each holder of job slots once, as in `two runs of task 2 and task 3`. */
+export function listHolders(holders: readonly string[]): string {
+  return [...groupBy(holders, (holder) => holder)].map(([holder, { length }]) => {
+    if (length === 1) return holder;
+    const count = length === 2 ? "two" : length;
+    if (holder === UNNAMED_RUN) return `${count} other runs`;
+    return holder.startsWith(TRIAL_RUN)
+      ? `${count} trial runs${holder.slice(TRIAL_RUN.length)}`
+      : `${count} runs of ${holder}`;
+  }).join(" and ");
+}
+
 export const slotHeldBy = (holders: readonly string[]): string =>
-  `a job slot on this machine${holders.length > 0 ? `, held by ${holders.join(" and ")}` : ""}`;
+  `a job slot on this machine${holders.length > 0 ? `, held by ${listHolders(holders)}` : ""}`;
 
 /** What a run waits for when the machine's job slots are taken. */
 export function describeSlotWait(holders: readonly string[] = []): string {
@@ -31,7 +48,7 @@ export const MACHINE_IS_BUSY = "this machine is checking";
 
 /** The same as a line of progress, for a caller that follows no task, such as `try`. */
 export const slotNotice = (holders: readonly string[] = []): string =>
-  `${MACHINE_IS_BUSY} ${holders.join(" and ") || "other work"} first`;
+  `${MACHINE_IS_BUSY} ${listHolders(holders) || "other work"} first`;
 
 export const ONLY_RECENT =
   "checks see only recent commits and no tags, because the lander has no full clone. " +

@@ -12,5 +12,11 @@ export function machineName(parts: readonly unknown[]): string {
 export const siteName = (state: string | null, identity: string | undefined): string =>
   machineName([state, identity]);
 
-/** What text calls the machine of a run. Each of its clones has a name of its own, but they share the host name. */
+/** What text usually calls the machine of a run. Each of its clones has a name of its own, but they share the host name. */
 export const hostOfMachine = (name: string): string => name.replace(/(?<=.)-[0-9a-f]{8}$/, "");
+
+/** The host name, unless the same text must tell this machine from another of `named` that shares it. */
+export function machineAmong(name: string, named: readonly string[]): string {
+  const host = hostOfMachine(name);
+  return named.some((other) => other !== name && hostOfMachine(other) === host) ? name : host;
+}

@@ -12,7 +12,7 @@ import type { Job } from "./execute.ts";
 import { detach } from "./detach.ts";
 import { execute } from "./execute.ts";
 import { watchHostLoad } from "./host-load.ts";
-import { labelOf } from "./labels.ts";
+import { labelOf, TRIAL_RUN } from "./labels.ts";
 import { type Lock, quietly } from "./locks.ts";
 import { newRunId, readLogFrom } from "./logs.ts";
 import { machineName, siteName } from "./machine-name.ts";
@@ -203,7 +203,7 @@ export function createRunner(options: RunnerOptions): LocalRunner {
 
   const tryOut: LocalRunner["tryOut"] = async (request, signal, onWait) => {
     const slot = await waitForSlot(signal, onWait);
-    if (slot) nameHolder(slot.path, { queue, project, run: "a trial run" });
+    if (slot) nameHolder(slot.path, { queue, project, run: TRIAL_RUN });
     try {
       tried()?.remove(request);
       const { job, release } = await options.prepare(request, signal);

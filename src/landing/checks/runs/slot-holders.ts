@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
+import { UNNAMED_RUN } from "./labels.ts";
 import { isHeld, livesIn, quietly } from "./locks.ts";
 import { namesIn, readJson } from "./state-files.ts";
 
@@ -37,7 +38,7 @@ export function takenSlots(state: string): string[] {
 export function describeHolders(state: string, queue: string): string[] {
   return takenSlots(state).map((lock) => {
     const holder = readJson(noteOf(lock), holderSchema);
-    if (holder === null) return "another run";
+    if (holder === null) return UNNAMED_RUN;
     return holder.queue === queue ? holder.run : `${holder.run} of ${holder.project}`;
   });
 }

@@ -16,6 +16,7 @@ import { assertNotRewound } from "../submission/admit/rewound.ts";
 import { mayBeShared, withNewSnapshot } from "../submission/sharing/lookup.ts";
 import { requeueReady } from "../submission/sharing/ready.ts";
 import { withStepOfNew } from "../submission/conclude/step.ts";
+import { describeProcess } from "../../queue/chain/process-name.ts";
 
 export const OPTIONS = z.object({
   ...landerOptions.shape,
@@ -78,7 +79,9 @@ export async function run(
   const end = await landing.finally(() => reported);
   if (failures.length > 0) throw failures[0];
   if (end.why === "paused") {
-    context.progress.line(`landing is paused by ${end.by}${end.reason ? `: ${end.reason}` : ""}`);
+    context.progress.line(
+      `landing is paused by ${describeProcess(end.by)}${end.reason ? `: ${end.reason}` : ""}`,
+    );
   } else if (end.why === "left") {
     context.progress.line(`ticket ${end.ticket} is left to another lander: ${end.because}`);
   }

@@ -7,6 +7,7 @@ import { participantId } from "../../clone/enqueue/participant.ts";
 import { toAgentqError } from "../call/context.ts";
 import { type Call, flag, text } from "../call/options.ts";
 import { openSession, warnInto, warnOfWeave } from "../call/session.ts";
+import { nameOfUser } from "../../clone/working-copy/identity.ts";
 
 export const OPTIONS = z.object({ reason: z.optional(text), allowUrgent: flag });
 
@@ -20,6 +21,7 @@ export async function run(
     clock: systemClock,
     allowUrgent,
     by: participantId(),
+    person: nameOfUser(context.repositoryOrNull()),
     signal: context.signal,
   });
   const branch = queue.names.branchName;

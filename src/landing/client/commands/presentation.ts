@@ -11,8 +11,9 @@ export {
   slowRunAhead,
   timeLeft,
 } from "../../reports/estimate.ts";
-export { describeProcess } from "../../reports/process-name.ts";
-export { hostOfMachine } from "../../checks/runs/machine-name.ts";
+export { describeProcess } from "../../queue/chain/process-name.ts";
+export { hostOfMachine, machineAmong } from "../../checks/runs/machine-name.ts";
+export { shownRate } from "../../reports/rate.ts";
 export { refusalsWithoutWithdrawn } from "../../reports/withdrawals.ts";
 export { shortenFailure, shortenLog } from "../../checks/runs/excerpt.ts";
 export {
@@ -20,7 +21,7 @@ export {
   describeUnconfirmed,
   type UnconfirmedFailure,
 } from "../../checks/runs/failure-notice.ts";
-export { MACHINE_IS_BUSY } from "../../checks/runs/labels.ts";
+export { listHolders, MACHINE_IS_BUSY } from "../../checks/runs/labels.ts";
 export type { StepResult } from "../../checks/runs/step-schema.ts";
 export type { TaskStatusDocument } from "../../clone/tasks/ledger/schema.ts";
 export { describeWindow } from "../../clone/tasks/ledger/window-text.ts";

@@ -5,6 +5,7 @@ import { isScreening } from "../train/run-kind.ts";
 import type { SharedHost } from "../train/shared-host.ts";
 import { stageOf, type Wait } from "../train/states.ts";
 import type { Turn, View, Work } from "./view.ts";
+import { describeProcess } from "../../queue/chain/process-name.ts";
 
 /** The train takes a failure for a run in progress while a probe repeats it. That one is left out. */
 export function runningIn({ train, facts, probes = [] }: Work): Fact[] {
@@ -46,7 +47,7 @@ export function describeWait(
   const shown = run ?? work.probes?.find(isRunning);
   if (shown) return { why: "running", subject: shown.subject };
   if (work.isClaimImplied && lock.state === "taken") {
-    return { why: "not-now", because: `${lock.holder} is landing` };
+    return { why: "not-now", because: `${describeProcess(lock.holder)} is landing` };
   }
   const ticket = own ?? numberOf(work.train.places[0]?.ticket ?? null);
   const wait = waitOf(view, work, ticket, lacksSlot, lacksCpus);

@@ -20,6 +20,7 @@ import type { Evaluated, Verdict } from "./result.ts";
 import { openTools, type Session } from "./session.ts";
 import type { View } from "./view.ts";
 import { isControl } from "../train/run-kind.ts";
+import { hostOfMachine } from "../../checks/runs/machine-name.ts";
 
 export async function outcomesOf(
   session: Session,
@@ -191,7 +192,7 @@ function unfitMachines(runs: readonly Fact[]): string[] {
 const short = (oid: string): string => oid.slice(0, 12);
 
 const whereOf = ({ machine, subject }: Fact): string =>
-  `It ran on ${machine}, on commit ${short(subject.commit)}.`;
+  `It ran on ${hostOfMachine(machine)}, on commit ${short(subject.commit)}.`;
 
 const explainBreakage = ({ failure }: Finding, tip: string): string =>
   `${whereOf(failure)} The branch fails this check without this ticket too, at ${short(tip)}.`;

@@ -12,6 +12,7 @@ import { openHost, openTools, release, rememberRejection, type Session } from ".
 import type { Action, HostNews, Next, View } from "./view.ts";
 import { notNow } from "./with-lock.ts";
 import { breaksHostRule } from "../../queue/chain/host-rules.ts";
+import { describeProcess } from "../../queue/chain/process-name.ts";
 
 export function perform(
   session: Session,
@@ -42,7 +43,7 @@ async function carryOut(
     case "take": {
       await openTools(session);
       const rival = seat.rival(snapshot);
-      if (rival !== null) return notNow(`${rival} is landing`, 500);
+      if (rival !== null) return notNow(`${describeProcess(rival)} is landing`, 500);
       if (action.lazily && await seat.assume(snapshot)) return snapshot;
       const why = await seat.take(snapshot, view.lock);
       return why === null ? "read" : notNow(why);

@@ -7,6 +7,7 @@ import type { RunSubject } from "../../checks/runs/types.ts";
 import type { Turn } from "./view.ts";
 import { isEarlyProbe, kindOf, type RunKind } from "../train/run-kind.ts";
 import { labelOf, slotNotice } from "../../checks/runs/labels.ts";
+import { describeProcess } from "../../queue/chain/process-name.ts";
 
 const isCancelled = ({ lock }: Snapshot, ticket: number | null): boolean =>
   ticket !== null && lock?.message.agentq?.cancelled.includes(ticket) === true;
@@ -41,7 +42,9 @@ export function describeTurn(turn: Turn, snapshot: Snapshot, ticket: number | nu
 export function describeObstacle(turn: Turn): string | null {
   switch (turn.why) {
     case "paused":
-      return `landing is paused by ${turn.by}${turn.reason ? `: ${turn.reason}` : ""}`;
+      return `landing is paused by ${describeProcess(turn.by)}${
+        turn.reason ? `: ${turn.reason}` : ""
+      }`;
     case "not-now":
       return turn.wait ? null : turn.because;
     case "left":

@@ -1,5 +1,6 @@
 /** The decisions about the lock that every step shares. */
 import type { Action, Turn, View } from "./view.ts";
+import { describeProcess } from "../../queue/chain/process-name.ts";
 
 /** `actions` if this process holds the lock, the action that takes it, or null if it cannot be had now. */
 export function withLock(
@@ -17,7 +18,7 @@ export function notNow(because: string, atMostMs?: number): Action & { do: "slee
 
 export function waitForLock({ lock }: View): Action[] {
   const because = lock.state === "taken"
-    ? `${lock.holder} is landing`
+    ? `${describeProcess(lock.holder)} is landing`
     : "leaving the ticket to other landers for a moment";
   return [notNow(because)];
 }

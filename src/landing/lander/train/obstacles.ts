@@ -1,6 +1,7 @@
 /** An obstacle is a reason why checks could not be run here. It is never a verdict, and is never posted. */
 import { AgentqError } from "../../../errors.ts";
 import type { LocalRun, RunError, RunLeft, RunSubject } from "../../checks/runs/types.ts";
+import { hostOfMachine } from "../../checks/runs/machine-name.ts";
 
 /** After this many runs of the same commit were interrupted, its checks count as impossible to run. */
 const MAX_INTERRUPTIONS = 3;
@@ -24,8 +25,9 @@ export function obstaclesIn(runs: readonly LocalRun[], machine: string): Obstacl
       one.outcome?.kind === "interrupted" && one.subject.key === subject.key
     );
     if (same.length < MAX_INTERRUPTIONS || run !== same.at(-1)) return [];
-    const message =
-      `${same.length} runs in a row were interrupted on ${run.machine}: ${outcome.why}`;
+    const message = `${same.length} runs in a row were interrupted on ${
+      hostOfMachine(run.machine)
+    }: ${outcome.why}`;
     return [{
       subject,
       cause: { kind: "error", error: new AgentqError("landers-lost", message) },

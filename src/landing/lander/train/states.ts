@@ -5,6 +5,7 @@ import { describeSlotWait } from "../../checks/runs/labels.ts";
 import type { Fact } from "./facts.ts";
 import type { Open, Train } from "./train.ts";
 import { taskNumberOf } from "../../queue/chain/task-names.ts";
+import { hostOfMachine, machineAmong } from "../../checks/runs/machine-name.ts";
 
 export const STAGES = [
   "waiting",
@@ -52,6 +53,8 @@ export interface Wait {
   readonly waitsFor: string;
 }
 
+const on = ({ machine }: Fact): string => `on ${hostOfMachine(machine)}`;
+
 export function stageOf(
   ticket: number,
   isUrgent: boolean,
@@ -85,18 +88,21 @@ export function stageOf(
   if (place?.state === "passed" || place?.state === "failed") return is(place.state, turn, "turn");
   if (place?.state === "suspect") return is("suspect", suspectWaitsFor(place, own));
   if (train.runningProbe && !own[0]) {
-    return is("waiting", `a probe of the failed tests on ${train.runningProbe.machine}`, "turn");
+    return is("waiting", `a probe of the failed tests ${on(train.runningProbe)}`, "turn");
   }
   const isNarrowing = train.doubt?.controls.length === 0 && running.length > 0;
   if (train.doubt && !isNarrowing && own.every(({ subject }) => subject.control)) {
     const run = train.doubt.controls.find(({ verdict }) => verdict === null);
-    return is("waiting", `a check of the branch itself${run ? ` on ${run.machine}` : ""}`);
+    return is("waiting", `a check of the branch itself${run ? ` ${on(run)}` : ""}`);
   }
   const alone = train.runningAlone?.find(({ subject }) => subject.last === ticket);
-  if (alone) return is("running", `a first run, alone, on ${alone.machine}`);
-  if (own[0]) return is("running", `its checks on ${own[0].machine}`, "turn");
+  if (alone) return is("running", `a first run, alone, ${on(alone)}`);
+  if (own[0]) return is("running", `its checks ${on(own[0])}`, "turn");
   const unfit = place?.state === "waiting" && place.findings.find(({ on }) => on === "machine");
-  if (unfit) return is("waiting", `a machine other than ${unfit.failure.machine}`);
+  if (unfit) {
+    const known = train.facts.map(({ machine }) => machine);
+    return is("waiting", `a machine other than ${machineAmong(unfit.failure.machine, known)}`);
+  }
   const busy = running.length;
   if (parallel !== null && busy >= parallel) {
     return is("waiting", `a run to end (parallel is ${parallel})`, "turn");
@@ -111,7 +117,7 @@ export function stageOf(
 
 function suspectWaitsFor({ isRetryDue, guess }: Open, running: readonly Fact[]): string {
   const run = running.find(({ subject }) => !subject.control) ?? running[0];
-  if (run) return `${run.subject.control ? "a run without it" : "a retry"} on ${run.machine}`;
+  if (run) return `${run.subject.control ? "a run without it" : "a retry"} ${on(run)}`;
   if (guess?.basis === "probed") return "a whole run, after a probe has pointed to it";
   if (guess?.basis === "narrowed") return "a pass without it";
   return isRetryDue || guess ? "a retry" : "a run that explains the failure";

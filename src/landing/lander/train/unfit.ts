@@ -17,6 +17,7 @@ import { isOpen, type Open, type Train } from "./train.ts";
 import { isControl } from "./run-kind.ts";
 import type { TipDoubt } from "./tip.ts";
 import { WHERE_CHECKS_RUN } from "../../settings/rules-advice.ts";
+import { hostOfMachine } from "../../checks/runs/machine-name.ts";
 
 /** A machine that seems to be the only one waits just long enough for an idle lander's next poll. */
 const LONE_WAIT_MS = 10_000;
@@ -116,10 +117,9 @@ function nextStep(
 
 export function whyUnfit({ failure, check }: Failure, report: string): string {
   const command = shellWord(check.command.slice(0, 200));
-  if (!lacksProgram(failure)) {
-    return `${command} fails on ${failure.machine} even without the ticket`;
-  }
+  const machine = hostOfMachine(failure.machine);
+  if (!lacksProgram(failure)) return `${command} fails on ${machine} even without the ticket`;
   const named = /([^\s:]+): (?:command )?(?:not found|Permission denied)/.exec(report)?.[1];
   const [program, exit] = [named?.slice(0, 200) ?? "a program", failure.verdict!.failed!.exit];
-  return `${program} is missing or not executable on ${failure.machine} (${command} exited ${exit})`;
+  return `${program} is missing or not executable on ${machine} (${command} exited ${exit})`;
 }

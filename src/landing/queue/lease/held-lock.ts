@@ -11,6 +11,7 @@ import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { watchWeaveTickets, WEAVE_TTL_MS } from "./weave.ts";
 import { isRateLimit } from "../../../git/transport/protocol/rate-limit.ts";
 import { isThrottled } from "../chain/throttling.ts";
+import { describeProcess } from "../chain/process-name.ts";
 
 /** How often a holder checks for a takeover, cancellation or pause between renewals. */
 const POLL_MS = 5000;
@@ -164,7 +165,9 @@ export function hold(
             "lease-lost",
             holderOf(snapshot.lock) === null
               ? "the lock was released by another process; nothing was published"
-              : `the lock was taken over by ${holderOf(snapshot.lock)}; nothing was published`,
+              : `the lock was taken over by ${
+                describeProcess(holderOf(snapshot.lock)!)
+              }; nothing was published`,
             { details: { holder: holderOf(snapshot.lock) } },
           ),
         );

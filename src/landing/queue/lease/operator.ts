@@ -152,7 +152,11 @@ export async function pauseQueue(
   queue: Queue,
   snapshot: Snapshot,
   reason: string | null,
-  options: ControlOptions & { readonly allowUrgent?: boolean },
+  options: ControlOptions & {
+    readonly allowUrgent?: boolean;
+    /** Who pauses, if a name is known. */
+    readonly person?: string;
+  },
 ): Promise<Paused> {
   // Every lock entry repeats the reason.
   if (Buffer.byteLength(reason ?? "") > MAX_REASON_BYTES) {
@@ -161,7 +165,7 @@ export async function pauseQueue(
     });
   }
   const paused: Paused = {
-    by: options.by,
+    by: options.person ?? options.by,
     reason,
     ...(options.allowUrgent && { allowUrgent: true }),
   };

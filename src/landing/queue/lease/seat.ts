@@ -15,6 +15,7 @@ import { acquireLock, createLockWatch, mayTakeEarly, ttlOf } from "./lock.ts";
 import type { LockReservation } from "./reservation.ts";
 import { isRateLimit } from "../../../git/transport/protocol/rate-limit.ts";
 import { isThrottled, sinceRateLimit } from "../chain/throttling.ts";
+import { describeProcess } from "../chain/process-name.ts";
 
 /** How long releasing the lock may take, in milliseconds: normally, and once this call is aborted. */
 const RELEASE_MS = 20_000;
@@ -164,7 +165,11 @@ export function createSeat(queue: Queue, options: SeatOptions): Seat {
       if (holder === null || hasAcquired && holder === me) return { state: "free" };
       const life = signs?.ask(holder) ?? "unknown";
       if (life === "gone" || life === "left") {
-        return { state: "stale", why: `${holder} has ended`, isDeath: life === "gone" };
+        return {
+          state: "stale",
+          why: `${describeProcess(holder)} has ended`,
+          isDeath: life === "gone",
+        };
       }
       // A holder that is alive on this machine gets a whole ttl, because its renewal may be late after a suspend.
       const seen = life === "unknown" && signs
@@ -181,7 +186,11 @@ export function createSeat(queue: Queue, options: SeatOptions): Seat {
         };
       }
       const seconds = (seen / 1000).toFixed(1).replace(/\.0$/, "");
-      return { state: "stale", why: `${holder} has been quiet for ${seconds} s`, isDeath: true };
+      return {
+        state: "stale",
+        why: `${describeProcess(holder)} has been quiet for ${seconds} s`,
+        isDeath: true,
+      };
     },
     rival({ lock, lockHead }) {
       const other = signs?.neighbour?.();
@@ -199,7 +208,9 @@ export function createSeat(queue: Queue, options: SeatOptions): Seat {
       if (lost !== null) options.onProgress?.(lost);
       if (lock.state === "stale") options.onProgress?.(`${lock.why}: taking over`);
       if (lock.state === "taken") {
-        options.onProgress?.(`${lock.holder} has not published the result: taking over`);
+        options.onProgress?.(
+          `${describeProcess(lock.holder)} has not published the result: taking over`,
+        );
       }
       lead(got);
       return null;

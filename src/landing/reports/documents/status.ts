@@ -32,7 +32,7 @@ import {
 import type { SubmissionRecord } from "../../clone/outbox/submissions.ts";
 import { earlyResult, findResult, hasResult, newestResult } from "../../queue/chain/early.ts";
 import type { Fact } from "../../lander/train/facts.ts";
-import { progressInStatus } from "../../lander/train/progress.ts";
+import { isBehindFailure, progressInStatus } from "../../lander/train/progress.ts";
 import { describeActivity } from "../../lander/train/progress-text.ts";
 import { stageOf } from "../../lander/train/states.ts";
 import { taskNumberOf } from "../../queue/chain/task-names.ts";
@@ -286,7 +286,10 @@ export async function statusOf(
       author: message.agentq?.author ?? null,
       ...(message.agentq?.worktree && { worktree: message.agentq.worktree }),
       ...(message.agentq?.shared && { number: taskNumberOf(message) }),
-      estimatedWaitMs: waits.get(message.ticket) ?? null,
+      // Nobody knows how many runs it will take to settle a failure.
+      estimatedWaitMs: !message.agentq?.urgent && isBehindFailure(train, message.ticket)
+        ? null
+        : waits.get(message.ticket) ?? null,
     })),
     submissions: await Promise.all(
       options.submissions.map((record) =>

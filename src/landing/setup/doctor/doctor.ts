@@ -18,6 +18,7 @@ import type { LanderLiveness } from "../../queue/lease/lander-liveness.ts";
 import { lockLost, openQueue, type Queue, type Snapshot } from "../../queue/chain/snapshot.ts";
 import { RECENT_ENTRIES, weaveWarning } from "../../queue/lease/weave.ts";
 import { refusedOf } from "../../reports/documents/status.ts";
+import { describeProcess } from "../../queue/chain/process-name.ts";
 
 export interface OriginDoctorOptions extends PushCheckOptions, BranchCheckOptions {
   /** False skips the checks that write to the origin. */
@@ -100,7 +101,7 @@ function holderCheck(queue: Queue, { lock }: Snapshot, { signs }: OriginDoctorOp
   return [check(
     "lock",
     "warn",
-    `the lock's holder ${holder} ran on this machine and ${
+    `the lock's holder, ${describeProcess(holder!)}, ran on this machine and ${
       life === "gone" ? "is dead" : "could not release it"
     }`,
     `The next ${
@@ -193,7 +194,7 @@ async function queueCheck(queue: Queue, snapshot: Snapshot, signal?: AbortSignal
       return check(
         "queue",
         "warn",
-        `paused by ${control.paused.by}${why}`,
+        `paused by ${describeProcess(control.paused.by)}${why}`,
         `To continue, run ${spell("resume", queue.flags)}.`,
       );
     }

@@ -8,6 +8,7 @@ import { type Check, check, failed } from "./check.ts";
 import { holderOf, REPLICA_AGAIN_MS, REPLICA_MS } from "../../queue/lease/held-lock.ts";
 import { faultOf, isTurnedDown, pushOnce, wordsOf } from "../../queue/chain/push.ts";
 import { openQueue, type Queue, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { describeProcess } from "../../queue/chain/process-name.ts";
 
 export interface PushCheckOptions {
   readonly namespace: string;
@@ -35,7 +36,7 @@ export async function pushCheck(
         return check(
           "push",
           "skip",
-          `not tried: ${holderOf(snapshot.lock)} holds the lock`,
+          `not tried: ${describeProcess(holderOf(snapshot.lock)!)} holds the lock`,
           `Run ${spell("doctor")} again when the lock is free.`,
         );
       }

@@ -37,6 +37,24 @@ test("a ticket that has failed alone waits for its retry", async () => {
   assert.deepEqual(stages(await fleet.status()), ["suspect: a retry on a"]);
 });
 
+test("a ticket behind an unsettled failure has no estimate", async () => {
+  for (const [file, isEstimated] of [["good", true], ["bad", false]]) {
+    const fleet = await queued(["first"]);
+    const machine = fleet.machine("a");
+    await fleet.run(fleet.land("a", machine));
+    await fleet.run(fleet.submit("other", file));
+    const timeout = (isEstimated ? 0.5 : 2) * RUN_MS;
+    await fleet.run(fleet.wait("a", machine, 1, { timeout }));
+    await fleet.run(fleet.submit("other", "last"));
+    const { typicalDurationMs, tickets } = await fleet.status();
+    assert.ok(typicalDurationMs > 0);
+    assert.deepEqual(tickets.map((one) => one.estimatedWaitMs !== null), [
+      isEstimated,
+      isEstimated,
+    ]);
+  }
+});
+
 test("a machine that runs checks counts as the lock's holder until its claim expires", async () => {
   const fleet = await queued(["one", "two"]);
   assert.equal((await fleet.status()).lock?.holder ?? null, null);

@@ -2,6 +2,7 @@
 import { spell } from "../../../../advice/spell.ts";
 import type { Breakage } from "../../../queue/chain/message-schemas.ts";
 import { taskOrTicketName } from "../../../queue/chain/task-names.ts";
+import { machineAmong } from "../../../checks/runs/machine-name.ts";
 
 export interface BrokenAdvice {
   readonly broken: Breakage & { advice: string[] };
@@ -69,14 +70,16 @@ function doubtAbout(
   if (!passedOn || !lastPass || count > 0) return [];
   const hasPassedThere = failedOn.includes(passedOn);
   if (!hasPassedThere && failedOn.length !== 1) return [];
-  const passed = `Commit ${short(lastPass)} passed this check on ${passedOn}`;
+  const nameOf = (machine: string): string =>
+    machineAmong(machine, hasPassedThere ? [] : [passedOn, ...failedOn]);
+  const passed = `Commit ${short(lastPass)} passed this check on ${nameOf(passedOn)}`;
   const tasks = refusedSince.map(({ ticket, number, title }) =>
     `  ${taskOrTicketName(number, ticket)} ${JSON.stringify(title)}`
   );
   return [
     hasPassedThere
       ? `${passed}, and the branch now fails it there, although no commit has bypassed the queue.`
-      : `${passed}, and the branch has failed it only on ${failedOn[0]}.`,
+      : `${passed}, and the branch has failed it only on ${nameOf(failedOn[0]!)}.`,
     "Look at that machine first: its variables, tools and services.",
     ...tasks.length > 0
       ? [

@@ -10,6 +10,7 @@ import { historyOf } from "../past-results.ts";
 import type { Place } from "../train.ts";
 import { recordedFailedReverts, withFailedReverts } from "./failed-reverts.ts";
 import { type Branch, sinceLastPass } from "./since-last-pass.ts";
+import { describeProcess } from "../../../queue/chain/process-name.ts";
 
 /** An agent has this long to queue a repair, or as long as this many runs take. */
 const MIN_PATIENCE_MS = 10 * 60_000;
@@ -71,7 +72,7 @@ function turnOf(
   if (before && !isRepairing && before.dueAt + patience >= now) {
     return { asked: before.asked, dueAt: before.dueAt + patience };
   }
-  const name = agentq?.author ?? submitter;
+  const name = agentq?.author ?? describeProcess(submitter);
   const who = agentq?.worktree ? `${name}, in the worktree ${agentq.worktree}` : name;
   return {
     asked: { ticket, task, who: who.slice(0, MAX_NAME).toWellFormed(), at: now },
