@@ -109,7 +109,8 @@ const NOW = Date.UTC(2026, 0, 1);
 /** Checks take a minute. Tickets 2 and 3 have run for 20 s, 4 is cancelled, and a batch has two. */
 async function busyQueue() {
   const origin = makeOrigin({ files: { "agentq.json": '{"batch": 2}' } });
-  const landed = { reason: "landed", submittedAt: 1, startedAt: 1, endedAt: 60_001 };
+  const verify = { cmd: "make", exit: 0, ms: 60_000 };
+  const landed = { reason: "landed", submittedAt: 1, startedAt: 1, endedAt: 60_001, verify };
   const waiting = {
     subject: "日本語 \x1b[2J".repeat(30),
     author: "Ann",
