@@ -15,7 +15,7 @@ export interface ObservedHost {
 
 export async function observeHost(
   runner: Runner,
-  queue: Omit<HostSource, "kernel" | "isSubmittedHere">,
+  queue: Omit<HostSource, "kernel" | "isSubmittedHere"> & { readonly overdueMs: number },
   { sites = [] }: Recent,
 ): Promise<ObservedHost> {
   const { load } = runner;
@@ -25,7 +25,10 @@ export async function observeHost(
     kernel: load.kernel,
     isSubmittedHere: (ticket) => runner.isSubmittedHere(ticket),
   });
-  const host = neighbours ? { ...neighbours, load: load.since(neighbours.from) } : undefined;
+  const overdueBefore = queue.now - queue.overdueMs;
+  const host = neighbours
+    ? { ...neighbours, overdueBefore, load: load.since(neighbours.from) }
+    : undefined;
   const isShared = [...sites, ...queue.facts]
     .some(({ site, kernel }) => kernel === load.kernel && site !== runner.site);
   const wasFull = queue.facts.some(({ kernel, verdict }) =>

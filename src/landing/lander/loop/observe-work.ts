@@ -1,6 +1,7 @@
 /** Observes the waiting tickets: their merges, and the runs that cover them. */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { throwIfAborted } from "../../../platform/clock.ts";
+import { takesFailedFiles } from "../../checks/runs/failed-files.ts";
 import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
 import { hasResult, newestResult } from "../../queue/chain/early.ts";
 import type { Snapshot } from "../../queue/chain/snapshot.ts";
@@ -74,11 +75,11 @@ export async function observeWork(
   if (!isShared && (usesHost ? lock.state !== "ours" : lock.state === "taken")) return null;
 
   const known = await board.read(snapshot, runs, config.parallel > 1, signal);
+  const overdueMs = slowed(overdueAfter(runMs, ttl), view.isThrottled);
   // A claim is advisory. If the run that the queue waits for is slow, one more machine may take it.
   const isOverdue = (fact: Fact) =>
     !fact.local && isRunning(fact) && covers(fact, numberOf(first ?? null)) &&
-    runner.jobs > 0 &&
-    board.age(fact.startedAt) > slowed(overdueAfter(runMs, ttl), view.isThrottled) &&
+    runner.jobs > 0 && board.age(fact.startedAt) > overdueMs &&
     !known.facts.some((one) =>
       one !== fact && !one.local && isRunning(one) && covers(one, fact.subject.last)
     );
@@ -93,7 +94,10 @@ export async function observeWork(
   const { probes = [], flakes = [], passMs } = known;
   const isRemote = queue.chains.isRemote();
   const graceMs = Math.min(ttl / 2, isRemote ? GRACE_MS.network : GRACE_MS.disk);
-  const onHost = { facts, probes, tickets, passMs, now: clock.wall(), claimMs: 2 * graceMs };
+  const onHost = {
+    ...{ facts, probes, tickets, passMs, overdueMs, now: clock.wall(), claimMs: 2 * graceMs },
+    canProbe: config.verify.some(takesFailedFiles),
+  };
   const { host, isOverloaded } = isShared
     ? await observeHost(runner, onHost, recent)
     : { host: undefined, isOverloaded: false };

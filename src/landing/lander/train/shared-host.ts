@@ -24,6 +24,8 @@ export interface Neighbours {
 
 export interface SharedHost extends Neighbours {
   readonly load: Load;
+  /** A run that began before this wall time is overdue. It may hang, so the first open ticket does not wait for its pass. */
+  readonly overdueBefore: number;
 }
 
 export interface HostSource {
@@ -31,6 +33,8 @@ export interface HostSource {
   readonly facts: readonly Fact[];
   readonly probes: readonly Fact[];
   readonly tickets: readonly TicketEntry[];
+  /** Whether a required check can run single test files. See probes.ts. */
+  readonly canProbe: boolean;
   readonly passMs: number;
   readonly now: number;
   /** How long a submitter may take to claim its ticket's run, once a second ticket has come. */
@@ -68,7 +72,8 @@ async function submittersRun(source: HostSource): Promise<number[]> {
  * So a failure on a full host counts as a run until its machine has had the time to probe it and to claim the next one.
  */
 function probesAfter(others: readonly Fact[], source: HostSource): number[] {
-  const { probes, now, passMs, claimMs } = source;
+  const { probes, canProbe, now, passMs, claimMs } = source;
+  if (!canProbe) return [];
   return others.filter((fact) => fact.verdict?.wasHostFull && failedFiles(fact).length > 0)
     .flatMap(({ machine, at }) => {
       const isLater = (one: Fact): boolean => one.machine === machine && one.startedAt >= at;
@@ -91,8 +96,8 @@ export function mustWaitForCpus(
   if (isProbe(span)) return isEarlyProbe(span);
   const front = train.places.find(isOpen)?.car.number;
   if (front === undefined || span.subject.first > front) return true;
-  return host.presumed === front ||
-    train.facts.filter(isRunning).some(({ subject: { first, coversFrom = first, last } }) =>
-      coversFrom <= front && front <= last
-    );
+  return host.presumed === front || train.facts.filter(isRunning).some(({ subject, startedAt }) => {
+    const { first, coversFrom = first, last } = subject;
+    return (startedAt < host.overdueBefore ? first : coversFrom) <= front && front <= last;
+  });
 }
