@@ -24,9 +24,10 @@ const { readMs, pushMs } = DELAYS;
 /** The project's `agentq.json`. */
 function settingsOfDay(): object {
   const isOld = values["old-spelling"];
+  const isShared = !isOld && !values["lint-docs"];
   const verify = ENTRIES.map((name) => {
     const probed = isOld ? { run: "test $AGENTQ_FAILED" } : { rerun: "test $AGENTQ_FAILED" };
-    const paths = reads(name, "docs/") ? ["**"] : isOld ? ["**", "!docs/**"] : undefined;
+    const paths = isShared || reads(name, "docs/") ? undefined : ["**", "!docs/**"];
     return {
       name,
       run: name,
@@ -35,9 +36,7 @@ function settingsOfDay(): object {
       ...(name === "test" && share("probe") > 0 && probed),
     };
   });
-  return isOld
-    ? { requires: "0.12", verify }
-    : { requires: "0.13", verify, unchecked: ["docs/**"] };
+  return { requires: "0.13", verify, ...(isShared && { unchecked: ["docs/**"] }) };
 }
 
 export async function agentq({ changes, checkMs, isLaptop, seed }: Trial): Promise<Outcome> {
