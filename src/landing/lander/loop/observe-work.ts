@@ -1,7 +1,7 @@
 /** Observes the waiting tickets: their merges, and the runs that cover them. */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { throwIfAborted } from "../../../platform/clock.ts";
-import { takesFailedFiles } from "../../checks/runs/failed-files.ts";
+import { canProbe } from "../../checks/runs/failed-files.ts";
 import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
 import { hasResult, newestResult } from "../../queue/chain/early.ts";
 import type { Snapshot } from "../../queue/chain/snapshot.ts";
@@ -96,7 +96,7 @@ export async function observeWork(
   const graceMs = Math.min(ttl / 2, isRemote ? GRACE_MS.network : GRACE_MS.disk);
   const onHost = {
     ...{ facts, probes, tickets, passMs, overdueMs, now: clock.wall(), claimMs: 2 * graceMs },
-    canProbe: config.verify.some(takesFailedFiles),
+    canProbe: config.checks.some(({ run, rerun }) => canProbe({ command: run, rerun })),
   };
   const { host, isOverloaded } = isShared
     ? await observeHost(runner, onHost, recent)
