@@ -112,7 +112,7 @@ export function* reviewMerge(
   files.need(examined.flatMap((v) => [v.base, v.ours, v.theirs, v.result, v.latest]));
   const isElsewhere = (key: string): boolean =>
     files.addedLines(merged.tree, resolved.tree).has(key);
-  const findOwnLines = ownLinesSearch(context, merged, resolved);
+  const findOwnLines = ownLinesSearch(context, merged, resolved.latest);
 
   for (const { path, base, ours, theirs, result, latest } of examined) {
     const sides = sameVersion(ours, theirs)

@@ -28,16 +28,15 @@ const NUMBER_OR_UUID = /[\da-f]{8}(?:-[\da-f]{4}){3}-[\da-f]{12}|\d+/g;
 const FRONT_MATTER = /^---\r?\n(?:.*\r?\n)*?---\r?\n/;
 
 /**
- * Returns a search for the file that has all the lines which a merge lost of its first parent's own work. That is a new
- * file of the resolution. In a folder where the candidate has renumbered a file of its own, it may be any file, and
- * the lines may have other numbers and that file's new name.
- * @param tree the tree that was made of the merge
- * @param latest the tree that later commits made of that
+ * Returns a search for the file that has all the lines which a merge lost of its first parent's own work. Both files must
+ * be in a folder where the candidate has renumbered a file of its own. The lines may have other numbers and that file's
+ * new name. Elsewhere, a new file may have the same lines by chance, such as an import.
+ * @param latest the tree that the resolution and later commits made of the merge
  */
 export function ownLinesSearch(
   context: GateContext,
   merged: MergeResult,
-  { tree, latest }: { readonly tree: Oid; readonly latest: Oid },
+  latest: Oid,
 ): (file: MergedFile, losses: readonly Loss[]) => string | undefined {
   const { files, graph, tip, candidate } = context;
   let renumbered: Renumbering[] | undefined;
@@ -60,17 +59,14 @@ export function ownLinesSearch(
     const keys = lines.map(keyOf);
     renumbered ??= renumberings(context, merged, latest);
     const nearby = renumbered.filter(({ folder }) => path.startsWith(folder));
+    if (nearby.length === 0) return undefined;
     const renamed = keys.map((key) =>
       nearby.reduce((line, { from, to }) => line.split(from).join(to), key)
     );
-    return files.trees.differences(merged.tree, latest).find((change) => {
-      if (!isRegular(change.right.mode)) return false;
-      if (nearby.some(({ folder }) => change.path.startsWith(folder))) {
-        return hasAll(writtenIn(change).map(withoutNumbers), renamed.map(withoutNumbers));
-      }
-      const isNew = change.left.mode === 0 && files.at(tree, change.path).mode !== 0;
-      return isNew && hasAll(writtenIn(change), keys);
-    })?.path;
+    return files.trees.differences(merged.tree, latest).find((change) =>
+      isRegular(change.right.mode) && nearby.some(({ folder }) => change.path.startsWith(folder)) &&
+      hasAll(writtenIn(change).map(withoutNumbers), renamed.map(withoutNumbers))
+    )?.path;
   };
 }
 

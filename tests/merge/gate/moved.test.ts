@@ -87,24 +87,11 @@ const stoppedMerges: Record<string, [file: string, Merge]> = {
     ...LINES,
     resolved(LINES[2]!, { g: LINES[1]! }),
   ]],
-  "own lines of which only some move": ["f", [...LINES, resolved(LINES[1]!, { g: "own();\n" })]],
-  "own lines that are scattered over new files": ["f", [
-    ...LINES,
-    resolved(LINES[1]!, { g: "own();\n", h: "more();\n" }),
-  ]],
-  "own lines that a later commit happens to write": ["f", [
-    ...LINES,
-    LINES[1]!,
-    resolved(LINES[1]!, { g: LINES[2]! }),
-  ]],
-  "own lines in a new file that is deleted again": ["f", [
-    ...LINES,
-    resolved(LINES[1]!, { g: LINES[2]! }),
-    LINES[1]!,
-  ]],
-  "own lines that a renamed file always had": ["f", [
-    ...LINES.map((text) => resolved(text, { g: LINES[2]! })),
-    resolved(LINES[1]!, { h: LINES[2]! }),
+  "an own import that a new test file has too": ["f", [
+    "",
+    "import os\n",
+    "import json\n",
+    resolved("import os\n", { "test.py": "import json\nassert json.loads('1')\n" }),
   ]],
 };
 for (const [name, [file, merge]] of Object.entries(stoppedMerges)) {
@@ -130,13 +117,16 @@ test("the branch is not the task's own, even as the first parent", () => {
 
 test("a warning about own lines does not hide a landing that is undone in that file", () => {
   const { commit, judge } = history();
-  const root = commit(resolved("", {}));
-  const merged = commit(resolved(LINES[1]!, {}), [root]);
-  const tip = commit({ f: `landed\n${padded(LINES[1]!)}` }, [merged]);
-  const moved = resolved(LINES[1]!, { g: LINES[2]! });
-  const merge = commit(moved, [commit(resolved(LINES[2]!, {}), [root]), merged]);
-  const synced = commit({ ...moved, f: `landed\n${moved.f}` }, [merge, tip]);
-  assert.match(refusal(judge(tip, commit(moved, [synced]))).report, /undoes everything/);
+  const withLanding = (files: Files): Files => ({
+    ...files,
+    [JOURNAL]: `// landed\n${files[JOURNAL]}`,
+  });
+  const root = commit(BASE);
+  const merged = commit(BRANCH, [root]);
+  const tip = commit(withLanding(BRANCH), [merged]);
+  const merge = commit(RENUMBERED, [commit(OWN, [root]), merged]);
+  const synced = commit(withLanding(RENUMBERED), [merge, tip]);
+  assert.match(refusal(judge(tip, commit(RENUMBERED, [synced]))).report, /undoes everything/);
 });
 
 test("a renumbered migration gets a warning", () => {
@@ -169,11 +159,6 @@ test("a migration may be renumbered twice", () => {
   assert.equal(refusal(judge(tip, once)).reason, "merge refused");
   const twice = commit(migrations(INIT, EMAIL, age, ["new_ant", "title", 240]), [once, tip]);
   assert.ok(warnings(judge(tip, twice)).length > 0);
-});
-
-test("own lines that the resolution moves to a new file get a warning", () => {
-  const verdict = judgeMerge([...LINES, resolved(LINES[1]!, { g: `start();\n${LINES[2]}` })]);
-  assert.match(warnings(verdict).join(), /^f: g now has the lines of \w{12} \("own change"\)/);
 });
 
 const NOTE = { ".changeset/owls.md": '---\n"lib": minor\n---\n\nSearch ignores accents\n' };
