@@ -44,6 +44,7 @@ scenario(
       submittedAt: 1000,
       startedAt: 1000,
       endedAt: 301_000,
+      verify: { cmd: "make", exit: 0, ms: 300_000 },
     }]);
     const [agent, other] = [makeAgent(origin), makeAgent(origin)];
     for (const one of [other, agent]) {
