@@ -142,6 +142,7 @@ const TABLE = [
   ["nor for the front, if that run's pass would count for it", { ...TAKEN, own: 0 }, besideRun("full", 3, { facts: [{ ...fact(3, 3, "there"), subject: { first: 3, last: 3, coversFrom: 0, checks: ["test"] } }] }), CPUS],
   ["unless that run is overdue", { ...TAKEN, own: 0 }, besideRun("full", 3, { host: { load: "full", overdueBefore: 2 }, facts: [{ ...fact(3, 3, "there"), startedAt: 1, subject: { first: 3, last: 3, coversFrom: 0, checks: ["test"] } }] }), "post, start 0-2"],
   ["a run starts beside another on idle CPUs", { ...TAKEN, own: 1 }, besideRun("free"), "post, start 1-3"],
+  ["the front waits for a run that includes it in another train", { ...TAKEN, own: 0 }, shared({ places: FOUR, host: { load: "full", claims: [{ startedAt: 10, subject: { first: 3, last: 3, coversFrom: 0 } }] } }), CPUS],
   ["the front gets its run on a full host", { ...TAKEN, own: 0 }, besideRun("full", 3), "post, start 0-2"],
   ["and so does an urgent ticket", TAKEN, shared({ places: [place(3)], isUrgent: true, others: [fact(0, 0, "there")], host: { load: "full" } }), "post, start 3-3"],
   ["a full host stops no run", { ...TAKEN, own: 1 }, besideRun("full", 0, { facts: [fact(0, 0, "there"), fact(1, 1, "here")] }), "sleep running"],

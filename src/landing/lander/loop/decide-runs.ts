@@ -148,10 +148,13 @@ export function decideRuns(view: View, work: Work, plan: Plan, front: Front): Ac
   if (mode !== "shared") return withLock(view, [start]) ?? waitForLock(view);
   // On the only machine, the job slot settles who runs it, which is cheaper than a race for the claim.
   const isSettledBySlot = machine.hasNeighbours && machine.isAlone;
+  // The other containers of a full host must know that the run includes the front of the queue.
+  const { coversFrom } = whole.subject;
+  const claimed = work.isOverloaded ? { ...span, subject: { ...span.subject, coversFrom } } : span;
   const actions: Action[] =
     isUncontested || isSettledBySlot || view.isThrottled && mayLackClaim(view, work, span)
       ? [start]
-      : [claimOf(view, work, span), start];
+      : [claimOf(view, work, claimed), start];
   // A run in this process may kill it, and only the lock counts such deaths.
   const isRisky = !machine.detached && !front.left &&
     span.cars[0]!.ticket === train.places[0]!.ticket;

@@ -20,6 +20,8 @@ export interface Neighbours {
   readonly from: number;
   /** The first ticket, if it has a run without a claim. */
   readonly presumed?: number | undefined;
+  /** Their claims. A container that knows more, such as the answer of a probe, may run a train that differs from this one's. */
+  readonly claims?: readonly Fact[];
 }
 
 export interface SharedHost extends Neighbours {
@@ -49,12 +51,12 @@ const RAMP_MS = 1500;
 export async function neighboursOn(source: HostSource): Promise<Neighbours | null> {
   const { kernel, facts, tickets: [first], now } = source;
   const others = facts.filter((fact) => !fact.local && fact.kernel === kernel && fact.at <= now);
-  const claimed = others.filter((fact) => isRunning(fact) && !fact.mostlyWaits)
-    .map(({ startedAt }) => startedAt + RAMP_MS);
+  const claims = others.filter((fact) => isRunning(fact) && !fact.mostlyWaits);
+  const claimed = claims.map(({ startedAt }) => startedAt + RAMP_MS);
   const unclaimed = [...await submittersRun(source), ...probesAfter(others, source)];
   if (claimed.length + unclaimed.length === 0) return null;
   const presumed = first && unclaimed.length > 0 ? numberOf(first) : undefined;
-  return { from: Math.max(...claimed, ...unclaimed), presumed };
+  return { from: Math.max(...claimed, ...unclaimed), presumed, claims };
 }
 
 /** The submitter of a lone ticket starts its run before the claim, or makes none until it sees a second ticket. */
@@ -96,7 +98,8 @@ export function mustWaitForCpus(
   if (isProbe(span)) return isEarlyProbe(span);
   const front = train.places.find(isOpen)?.car.number;
   if (front === undefined || span.subject.first > front) return true;
-  return host.presumed === front || train.facts.filter(isRunning).some(({ subject, startedAt }) => {
+  const running = [...train.facts.filter(isRunning), ...host.claims ?? []];
+  return host.presumed === front || running.some(({ subject, startedAt }) => {
     const { first, coversFrom = first, last } = subject;
     return (startedAt < host.overdueBefore ? first : coversFrom) <= front && front <= last;
   });
