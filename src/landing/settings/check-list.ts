@@ -120,7 +120,7 @@ export function skippedChecks(
   );
 }
 
-/** What `setup` and `cache` add to a check's id. It is nothing where 0.2 is meant to land, so that both versions agree. */
+/** What `setup` and `cache` add to a check's id. It is empty in a queue that 0.2 may share, so that both versions agree. */
 function setupIdentity(config: BranchConfig): unknown[] {
   const { stopsOldLanders, setup, cache, verifyTimeout } = config;
   const counts = stopsOldLanders || isEnabled(config, "plainSettings");

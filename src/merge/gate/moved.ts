@@ -98,7 +98,7 @@ function renumberings(
 
 /**
  * Whether a landing only added files that are gone in `after`, where a changelog has gained the whole text of each.
- * A release does that with changesets. It leaves out their front matter, and may wrap the lines anew.
+ * A release does that with changesets. It leaves out their front matter, and may rewrap the lines.
  */
 export function isReleased(
   files: Files,

@@ -22,7 +22,7 @@ type Send = (headers: readonly Header[]) => Promise<HttpResponse>;
 
 export type OptionalLogin = (send: Send, signal: AbortSignal | undefined) => Promise<HttpResponse>;
 
-/** How a credential helper is told not to ask anybody. */
+/** The settings that keep a credential helper from prompting. */
 const NO_PROMPTS = { GIT_TERMINAL_PROMPT: "0", GCM_INTERACTIVE: "never" };
 
 /** Null if the server does not let this credential read. */

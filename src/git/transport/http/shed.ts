@@ -9,7 +9,6 @@ import { redact } from "../redaction.ts";
 import type { HttpResponse } from "./client.ts";
 
 /** An `ERR` packet, a fatal side band, or the first line of a report, which may be inside side band 1. */
-// deno-lint-ignore no-control-regex -- side bands are numbered with control characters
 const MESSAGE = /^(?:ERR |\x03|(?:\x01[0-9a-f]{4})?unpack )(.*)/;
 
 async function firstMessage(reader: PktReader): Promise<string | undefined> {

@@ -62,7 +62,7 @@ export function lostInstructions(top: string): Weakness[] {
   return [{
     problem: `the section "Landing changes" is missing from ${
       lacking.join(" and ")
-    }, so agents are not told of the queue`,
+    }, so agents will not know about the queue`,
     remedy: `Run ${spell("init")}, which adds it again, and land the change.`,
   }, ...found];
 }
