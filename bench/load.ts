@@ -9,7 +9,6 @@
  *   broken   the time from a push that breaks the branch to its landed repair
  *   conflict how long conflicting tasks take, and how many tries they need
  *   retries  the waits of 20 agents on one machine, or of --agents N, and the good tickets refused, over all seeds
- *   plot     landings an hour against agents, also on one machine and with hosted CI; rewrites docs/fleet.svg
  *   fleet    one fleet in virtual time: --agents N --minutes V --bad PERCENT [--parallel N] [--batch N]
  *            [--layout "one machine" | "hosted CI"]
  *   real     a small fleet of real binaries over HTTP, beside its simulation. It needs an idle machine.
@@ -20,13 +19,11 @@
  * They need ./dist/agentq and git, and take --agents, --minutes and --bad too.
  */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
 import { parseArgs } from "node:util";
 import { requiresAtLeast } from "../src/landing/settings/requires.ts";
 import { median } from "./lib/beside.ts";
 import { type Conflicts, simulateConflicts } from "./lib/conflicts.ts";
 import { simulateOutage } from "./lib/outage.ts";
-import { plotLandings, type Point } from "./lib/plot.ts";
 import { simulate } from "./lib/simulated-fleet.ts";
 import { COLUMNS, type Figures, type Layout, LAYOUTS, type Workload } from "./lib/workload.ts";
 
@@ -169,12 +166,10 @@ async function measureRetries(): Promise<void> {
   });
 }
 
-async function measure(workload: Workload, note = ""): Promise<Figures> {
+async function measure(workload: Workload, note = ""): Promise<void> {
   const samples = await forEachSeed(workload, (one) => simulate(one, SETTINGS));
   const medians = COLUMN_KEYS.map((key) => [key, median(samples.map((one) => one[key]))]);
-  const figures = Object.fromEntries(medians) as Figures;
-  print(workload, figures, note);
-  return figures;
+  print(workload, Object.fromEntries(medians) as Figures, note);
 }
 
 /**
@@ -243,16 +238,6 @@ const PARTS: Readonly<Record<string, () => Promise<unknown>>> = {
         resolvesAhead,
       });
     }
-  },
-  async plot() {
-    const curves = new Map(LAYOUTS.map((layout): [Layout, Point[]] => [layout, []]));
-    for (const [layout, points] of curves) {
-      for (const agents of layout === "one machine" ? [10, 30] : [10, 30, 60, 100]) {
-        const { landings } = await measure({ ...workloadOf(10, agents, 5), layout }, `, ${layout}`);
-        points.push([agents, landings]);
-      }
-    }
-    writeFileSync(new URL("../docs/fleet.svg", import.meta.url), plotLandings(curves));
   },
   retries: measureRetries,
   fleet: () =>
