@@ -70,7 +70,8 @@ export function agentq(
   return runAgentq(agent, args, {
     cwd,
     env,
-    stdio: ["ignore", "pipe", "inherit"],
+    // The warnings of `init` are about the coding agents that read its instructions, and there are none here.
+    stdio: ["ignore", "pipe", args[0] === "init" ? "ignore" : "inherit"],
     signal,
     // Ctrl-C has reached the child too. Any other signal would count as a second one, and cut its cleanup short.
     killSignal: "SIGINT",

@@ -70,9 +70,12 @@ scenario("doctor warns of a paused queue and shows the reason", async () => {
   assert.match(queue.message, /release/);
 });
 
-scenario("demo lands two tasks and repairs one, without git on PATH", async () => {
-  const a = makeAgent(makeOrigin());
-  const document = await runJson(a, ["demo"]);
+scenario("demo lands two tasks and repairs one, without git or agentq on PATH", async () => {
+  const a = makeAgent(makeOrigin(), { env: { PATH: "/nonexistent" } });
+  const { status, stdout, stderr } = await run(a, ["demo", "--json"]);
+  assert.equal(status, 0, stderr);
+  assert.doesNotMatch(stderr, /warning/);
+  const document = JSON.parse(stdout);
   assert.equal(document.good, true);
   const outcomes = document.results.map((one: { outcome: string }) => one.outcome).sort();
   assert.deepEqual(outcomes, ["landed", "landed", "refused"]);
