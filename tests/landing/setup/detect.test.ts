@@ -33,16 +33,20 @@ test("the caches of Turborepo and Nx are kept, but not Nx's index alone", () => 
 
 test("installing becomes the setup, unless it builds the project", () => {
   assertDetected([
-    [node(), "npm install --no-package-lock --include=dev", "npm test"],
-    [npm({ prepare: "husky" }), "npm ci --include=dev", "npm test"],
-    [npm({ prepare: "husky && tsc" }), null, "npm ci --include=dev && npm test"],
+    [node(), "npm install --no-package-lock --no-audit --no-fund --include=dev", "npm test"],
+    [npm({ prepare: "husky" }), "npm ci --no-audit --no-fund --include=dev", "npm test"],
+    [
+      npm({ prepare: "husky && tsc" }),
+      null,
+      "npm ci --no-audit --no-fund --include=dev && npm test",
+    ],
     [
       {
         ...npm({}, { workspaces: ["p/*"] }),
         "p/a/package.json": '{"scripts":{"prepare":"tsc"}}',
       },
       null,
-      "npm ci --include=dev && npm test",
+      "npm ci --no-audit --no-fund --include=dev && npm test",
     ],
     [
       { ...node(), "pnpm-lock.yaml": "" },
@@ -57,7 +61,12 @@ test("installing becomes the setup, unless it builds the project", () => {
       "rm -rf -- node_modules && bun install --frozen-lockfile",
       "bun run test",
     ],
-    [{ ...npm(), "go.mod": "", "a.go": "" }, "npm ci --include=dev", "npm test", "go test ./..."],
+    [
+      { ...npm(), "go.mod": "", "a.go": "" },
+      "npm ci --no-audit --no-fund --include=dev",
+      "npm test",
+      "go test ./...",
+    ],
     [{ "Cargo.toml": "", "Cargo.lock": "" }, "cargo fetch --locked", "cargo test"],
     [{ "Cargo.toml": "[workspace]\n", Makefile: "test:\n" }, null, "cargo test --workspace"],
     [
@@ -157,10 +166,14 @@ test("a command that would refuse good work is not chosen", () => {
   assertDetected([
     [npm({ test: "jest --watchAll" }), null],
     [npm({ test: "npm run unit", unit: "mocha -w" }), null],
-    [npm({ test: "vitest watch", "test:ci": "x" }), "npm ci --include=dev", "npm run test:ci"],
+    [
+      npm({ test: "vitest watch", "test:ci": "x" }),
+      "npm ci --no-audit --no-fund --include=dev",
+      "npm run test:ci",
+    ],
     [
       { ...npm({ test: "jest --watchAll=false" }), "a.test.js": "" },
-      "npm ci --include=dev",
+      "npm ci --no-audit --no-fund --include=dev",
       "npm test",
     ],
     [npm({ test: "jest" }), null],
@@ -191,7 +204,7 @@ test("packages in subfolders are checked, unless another covers them or they are
   const { setup, verify, cache, regenerate } = detect(files);
   assert.equal(
     setup.run,
-    `(cd 'my web' && npm ci --include=dev) && (cd services/api && ${VENV} pytest -r requirements.txt)`,
+    `(cd 'my web' && npm ci --no-audit --no-fund --include=dev) && (cd services/api && ${VENV} pytest -r requirements.txt)`,
   );
   assert.deepEqual(verify, ["cd 'my web' && npm test", `cd services/api && ${PYTEST}`]);
   assert.ok(setup.inputs.includes("/my web/package-lock.json"));
@@ -199,7 +212,7 @@ test("packages in subfolders are checked, unless another covers them or they are
   assert.deepEqual(regenerate[0].paths, ["/my web/package-lock.json"]);
   assert.equal(
     detectChecks(projectOf(files))[0],
-    "cd 'my web' && npm ci --include=dev && npm test",
+    "cd 'my web' && npm ci --no-audit --no-fund --include=dev && npm test",
   );
 
   const pnpm = {
@@ -236,12 +249,12 @@ test("submodules and LFS files are fetched before the install", () => {
   });
   assert.match(
     setup.run,
-    /^git submodule update --init --recursive && git lfs .* pull && npm ci --include=dev$/,
+    /^git submodule update --init --recursive && git lfs .* pull && npm ci --no-audit --no-fund --include=dev$/,
   );
   assert.ok(setup.inputs.includes("/art/"));
   assert.equal(
     detect({ ...npm(), ".gitattributes": "# *.png filter=lfs" }).setup.run,
-    "npm ci --include=dev",
+    "npm ci --no-audit --no-fund --include=dev",
   );
 });
 
@@ -251,15 +264,19 @@ test("a given command replaces the checks, but not the installs, caches and lock
     "Cargo.toml": "",
     "Cargo.lock": "",
   }, "make ci");
-  assert.deepEqual([setup.run, verify, cache], ["npm ci --include=dev && cargo fetch --locked", [
-    'export PATH="$PWD"/node_modules/.bin:"$PATH" && make ci',
-  ], [
-    "node_modules",
-    "/target",
-  ]]);
+  assert.deepEqual([setup.run, verify, cache], [
+    "npm ci --no-audit --no-fund --include=dev && cargo fetch --locked",
+    [
+      'export PATH="$PWD"/node_modules/.bin:"$PATH" && make ci',
+    ],
+    [
+      "node_modules",
+      "/target",
+    ],
+  ]);
   assert.deepEqual(regenerate.flatMap(({ paths }) => paths), ["/package-lock.json", "/Cargo.lock"]);
   assert.deepEqual(detect(npm({ test: "", prepare: "tsc" }), "x").setup, {
-    run: "npm ci --include=dev",
+    run: "npm ci --no-audit --no-fund --include=dev",
     inputs: ["**"],
   });
 });
@@ -288,7 +305,7 @@ test("a change to a Prisma schema generates the client again", () => {
     "prisma/schema.prisma": 'generator client { provider = "prisma-client-js" }',
   };
   const { setup } = detect({ ...files, "package-lock.json": "" });
-  assert.equal(setup.run, "npm ci --include=dev");
+  assert.equal(setup.run, "npm ci --no-audit --no-fund --include=dev");
   assert.ok(setup.inputs.includes("*.prisma"));
   assert.match(
     detect({ ...files, "pnpm-lock.yaml": "" }).setup.run,
