@@ -60,6 +60,7 @@ export const STATUS: Descriptions = {
     "Set if the newest result or lock entry is weave's, whose landers ignore agentq's controls.",
   runs: "The runs of checks that are in progress.",
   ...within("runs", RUN),
+  "runs.installing": "True while a run on this machine is in its `setup`.",
   "runs.probe":
     "True for a probe on this machine, which runs only the test files that have failed.",
   "runs.startedAt": "When it started, in milliseconds since 1970.",

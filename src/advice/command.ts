@@ -34,6 +34,7 @@ export const KEPT_FLAGS = {
   stats: QUEUE,
   status: QUEUE,
   sync: QUEUE,
+  warm: QUEUE,
   commit: [],
   // Each saved submission names its own queue.
   flush: [],

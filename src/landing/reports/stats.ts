@@ -6,6 +6,7 @@ import type { Queue, Snapshot } from "../queue/chain/snapshot.ts";
 import { countWaiting } from "./activity.ts";
 import { type Attempt, attemptOf, clipped, MAX_LISTED, sum } from "./costs/attempt.ts";
 import { conflicts, failedRuns } from "./costs/causes.ts";
+import { installs } from "./costs/installs.ts";
 import type { Costs } from "./costs/schema.ts";
 import { tasksBegunEarlier, timeToLand } from "./costs/time-to-land.ts";
 import { between, type Finished, validTime } from "./history.ts";
@@ -126,11 +127,13 @@ export function createTally(): Tally {
 
 function costsOf(attempts: readonly Attempt[], firstSubmits: ReadonlyMap<number, number>): Costs {
   const time = timeToLand(attempts, firstSubmits);
+  const installed = installs(attempts);
   const lacksRuns = ({ startedAt, reason, otherRuns }: Attempt): boolean =>
     startedAt === null || reason === REASONS.cancelled && otherRuns === undefined;
   return {
     timeToLand: time,
     failedRuns: failedRuns(attempts),
+    ...(installed && { installs: installed }),
     conflicts: conflicts(attempts),
     notRecorded: {
       firstSubmits: attempts.filter(({ hasLanded }) => hasLanded).length - (time?.tasks ?? 0),

@@ -17,3 +17,12 @@ export function readJson<T>(path: string, schema: z.ZodMiniType<T>): T | null {
     return null;
   }
 }
+
+export function readText(path: string): string | null {
+  try {
+    // A check may have left a FIFO, and reading that would block forever.
+    return fs.statSync(path).isFile() ? fs.readFileSync(path, "utf8") : null;
+  } catch {
+    return null;
+  }
+}

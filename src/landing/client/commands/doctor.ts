@@ -7,6 +7,7 @@ import { cloneChecks } from "./doctor/clone.ts";
 import { privateDiskChecks, spaceCheck } from "../../setup/doctor/disk.ts";
 import { examineOrigin, unexamined } from "../../setup/doctor/doctor.ts";
 import { setupChecks } from "../../setup/doctor/setup.ts";
+import { installationChecks } from "./doctor/installation.ts";
 import { machineAndState } from "./doctor/machine.ts";
 import type { DoctorDocument } from "../../reports/documents/schemas.ts";
 import {
@@ -42,6 +43,7 @@ async function originChecks(
     origin = whole || found.config === null && found.problem === null
       ? await context.origin()
       : await openWithoutClone(context, found);
+  let read: Parameters<typeof installationChecks>[2];
   try {
     const checks = await examineOrigin(open, {
       namespace: context.namespace,
@@ -53,8 +55,10 @@ async function originChecks(
       ...(found.problem === null && { caller: context }),
       signs: (queue) => livenessOf(context, queue).signs,
       contains: (commit, ancestor) => reaches(context, origin!, commit, ancestor, clone),
+      onOpened: ({ origin, names }, { tip }) => read = { origin, branch: names.branchName, tip },
       signal,
     });
+    if (clone && hasState) checks.push(...await installationChecks(context, clone, read));
     if (origin?.directory) {
       const hint = "Free some space there: every ticket and landing is written to it.";
       checks.push(...spaceCheck("origin-space", origin.directory, hint));

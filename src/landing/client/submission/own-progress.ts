@@ -81,7 +81,10 @@ export function followProgress(
           tasks.some(({ activity }) => activity.is === "behind a failure");
         const lacksSlot = turn?.why === "not-now" && turn.wait?.waitReason === "slot";
         const lacksCpus = action.do === "sleep" && action.lacksCpus?.load === "full";
-        tell(tasks, isBehindOthers || lacksSlot || lacksCpus);
+        const isInstalling = tasks.some(({ activity }) =>
+          activity.is === "behind an install" || activity.is === "checking" && activity.isInstalling
+        );
+        tell(tasks, isBehindOthers || lacksSlot || lacksCpus || isInstalling);
       },
     },
     atEnd(isTimeUp) {
@@ -104,7 +107,7 @@ function progressAt(view: View, action: Action, tasks: readonly QueuedTask[]): T
   const running: ActiveRun[] = runningIn(work);
   if (action.do === "start") {
     const subject = { ...action.span.subject, fresh: action.fresh };
-    running.push({ subject, machine: name, startedAt: now, local: true });
+    running.push({ subject, machine: name, startedAt: now, local: {} });
   } else if (action.do === "stage") {
     running.push({ subject: action.span.subject, machine: HOST, startedAt: now });
   }
@@ -113,7 +116,8 @@ function progressAt(view: View, action: Action, tasks: readonly QueuedTask[]): T
   return waiting.map(({ ticket, task }) => {
     const wait = waitOf(view, work, ticket, lacksSlot, lacksCpus);
     const activity = activityOf(ticket, wait, { train, running, slotHolders });
-    const isOnCourse = (activity.is === "checking" || activity.is === "behind a check") &&
+    const isOnCourse = (activity.is === "checking" && !activity.isInstalling ||
+      activity.is === "behind a check") &&
       !isBehindFailure(train, ticket);
     const remainingMs = isOnCourse ? timeLeft(work, running, ticket, now) : undefined;
     return { ticket, task, activity, remainingMs };

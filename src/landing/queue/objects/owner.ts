@@ -4,13 +4,14 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { nodeOs } from "../../../platform/builtins.ts";
 import { mountView } from "../../../platform/fs/mount.ts";
+import { hash } from "../../../platform/hash.ts";
 
 const Owner = z.object({ repository: z.string(), view: z.string() });
 const OWNER = "owner.json";
 
 /** @param repository a real path */
 export function recordOwner(directory: string, repository: string): void {
-  const owner = JSON.stringify({ repository, view: viewOf(repository) }) + "\n";
+  const owner = JSON.stringify({ repository, view: digestOf(viewOf(repository)) }) + "\n";
   // Write only if the content changed, because a full disk would leave the file empty.
   if (readOwner(directory) !== owner) fs.writeFileSync(join(directory, OWNER), owner);
 }
@@ -24,12 +25,18 @@ export function noteOwner(directory: string, repository: string): void {
 export function isOrphan(directory: string): boolean {
   return attempt(() => {
     const { repository, view } = Owner.parse(JSON.parse(readOwner(directory) ?? ""));
-    return view === viewOf(repository) && !fs.statSync(repository, { throwIfNoEntry: false });
+    const here = viewOf(repository);
+    // Versions before 0.14 store the view itself.
+    return [here, digestOf(here)].includes(view) &&
+      !fs.statSync(repository, { throwIfNoEntry: false });
   }) ?? false;
 }
 
 /** Equal for processes that see the same files at a path: a container may have the host's name, but not its mounts. */
 const viewOf = (path: string): string => `${nodeOs().hostname()} ${mountView(path) ?? ""}`;
+
+/** An image would otherwise keep the name of the machine that built it. */
+const digestOf = (view: string): string => hash("sha256", view);
 
 const readOwner = (directory: string): string | undefined =>
   attempt(() => fs.readFileSync(join(directory, OWNER), "utf8"));

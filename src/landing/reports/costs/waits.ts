@@ -3,7 +3,7 @@ import { validTime } from "../history.ts";
 import { type Attempt, sum } from "./attempt.ts";
 import type { Waited } from "./schema.ts";
 
-interface Period {
+export interface Period {
   readonly from: number;
   readonly to: number;
 }
@@ -26,7 +26,7 @@ const otherRuns = ({ otherRuns = [], probes }: Attempt): Period[] =>
   );
 
 /** The time in which at least one run was in progress, summed over the waits. */
-function overlap(waits: readonly Period[], runs: readonly Period[]): number {
+export function overlap(waits: readonly Period[], runs: readonly Period[]): number {
   const edgesOf = (periods: readonly Period[], kind: "waits" | "runs") =>
     periods.flatMap(({ from, to }) => [{ at: from, kind, step: 1 }, { at: to, kind, step: -1 }]);
   const edges = [...edgesOf(waits, "waits"), ...edgesOf(runs, "runs")].sort((a, b) => a.at - b.at);

@@ -29,6 +29,8 @@ export interface OriginDoctorOptions extends PushCheckOptions, BranchCheckOption
   readonly signs?: (queue: Queue) => LanderLiveness | undefined;
   /** Gives access to the host's API. Without it, the host's rules are not checked. */
   readonly caller?: Caller;
+  /** Called once the queue has been read. */
+  readonly onOpened?: (queue: Queue, snapshot: Snapshot) => void;
 }
 
 /** Checks an origin, from reachability to write access. Problems are returned as checks and are not thrown. */
@@ -48,6 +50,7 @@ export async function examineOrigin(
     return unopened(origin, error);
   }
   const { queue, snapshot } = opened;
+  options.onOpened?.(queue, snapshot);
   const took = Math.round(clock.monotonic() - began);
   const { checks: locks, locked } = await lockChecks(queue, options);
   const holder = holderCheck(queue, snapshot, options);
