@@ -22,13 +22,13 @@ export type Forecast =
 
 /**
  * @param traits those of the run's `SetupEnvironment`
- * @param localFiles each run copies these into the checkout again
+ * @param checkout each run copies its `localFiles` in again. Unless it `isClean`, only its caches will stay.
  */
 export function forecastSetup(
   wanted: WantedSetup,
   past: PastUse,
   traits: Traits,
-  localFiles: readonly string[],
+  { localFiles, isClean }: { readonly localFiles: readonly string[]; readonly isClean: boolean },
 ): Forecast {
   const { record, isTrusted } = past;
   const receipt = parseReceipt(record?.ended?.setup);
@@ -41,7 +41,8 @@ export function forecastSetup(
   const miss = missOf(receipt, wanted, (path) => {
     if (localFiles.some((one) => `${one}/`.startsWith(`${path}/`))) return true;
     const isDirectory = files.glance(path)?.isDirectory();
-    return isDirectory !== undefined && isCache({ path, isDirectory, isIgnored: true }, files);
+    if (isDirectory === undefined) return false;
+    return isClean || isCache({ path, isDirectory, isIgnored: true }, files);
   });
   return miss === null ? { installs: false } : { installs: true, miss };
 }
@@ -73,7 +74,7 @@ function whyElsewhere(
   const place = dirname(pool);
   const others = namesIn(place).flatMap((one) => {
     const other = readUseRecord(join(place, one, name));
-    if (!other?.traits) return [];
+    if (!other?.traits || join(place, one, name) === wanted.path) return [];
     const receipt = parseReceipt(other.ended?.setup);
     // A run in progress has no receipt beside its checkout.
     if (join(place, one) === pool) return [[]];
