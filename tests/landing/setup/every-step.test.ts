@@ -57,3 +57,27 @@ test("git diff --exit-code stays right behind an adopted step, and is listed oth
     ]
   ) assert.deepEqual(await plan(...steps), expected, steps.join("; "));
 });
+
+test("a comparison is kept however the step spells its failure, unless it is only a condition", async () => {
+  const [build, diff] = ["yarn run build-pages", "git diff --quiet HEAD -- dist"];
+  // deno-fmt-ignore
+  const rows = [
+    [diff, true],
+    [`${diff} && echo current`, true],
+    [`${diff} || exit 1`, true],
+    [`${diff} || (echo "Stale; build it" && exit 1)`, true],
+    [`${diff} || { echo stale >&2; git diff; exit 1; }`, true],
+    [`if ! ${diff}; then\n  echo 'Build it'\n  git status\n  exit 1\nfi`, true],
+    [`${diff} || exit 0`, false],
+    [`${diff} || echo changed=true >>$GITHUB_OUTPUT`, false],
+    [`${diff} && echo same || echo changed`, false],
+    [`${diff} && exit 0\ngit commit -am Build`, false],
+    [`if ! ${diff}; then git commit -am Build; fi`, false],
+    [`if ${diff}; then echo unchanged; exit 1; fi`, false],
+  ];
+  for (const [script, isKept] of rows) {
+    const checks = (await plan(build, script)).slice(0, -1);
+    assert.deepEqual(checks, [isKept ? `${build} && ${diff}` : build, "yarn test"], script);
+  }
+  assert.equal((await plan(`${build}\n${diff}`))[0], `${build} && ${diff}`);
+});

@@ -9,10 +9,26 @@ export interface CiCommand extends ShellCommand {
   readonly isAlone: boolean;
   /** False if the words do not tell all. */
   readonly isLiteral: boolean;
+  /** True if `&&` follows, and the script goes on after a failure. */
+  readonly isCondition?: boolean;
 }
 
+const DIFF = String.raw`git (?:--no-pager )?diff [^;&|\n]*?`;
+/** Commands that print, and then one that fails. */
+const COMPLAINT = String
+  .raw`\s*(?:(?:echo|printf|git (?:--no-pager )?(?:diff|status))\b(?:"[^"]*"|'[^']*'|>&2|[^"';&|\n])*(?:&&|[;\n])\s*)*(?:exit [1-9]\d*|false)`;
+/** These fail exactly when the comparison does, so it can stand for them. */
+const DIFF_WITH_COMPLAINT = new RegExp(
+  [
+    String.raw`(${DIFF}) *\|\|\s*(?:[({]${COMPLAINT}[;\s]*[)}]|exit [1-9]\d*)`,
+    String.raw`\bif ! (${DIFF})[;\s]+then${COMPLAINT}[;\s]+fi\b`,
+  ].join("|"),
+  "g",
+);
+
 export function ciCommands(script: string, folder: string): CiCommand[] {
-  const all = readCommands(script, folder).filter(({ within }) => within !== "substitution");
+  const plain = script.replace(DIFF_WITH_COMPLAINT, "$1$2");
+  const all = readCommands(plain, folder).filter(({ within }) => within !== "substitution");
   if (all.some(({ within, text }) => within === "block" || /^set \+e|<</.test(text))) {
     // Only the checks within such a script are worth naming.
     const start = script.split("\n").find((line) => /^\s*[^#\s]/.test(line))!.trim();
@@ -21,7 +37,7 @@ export function ciCommands(script: string, folder: string): CiCommand[] {
       .map((command) => ({ ...command, words: [], isAlone: false, isLiteral: false }));
   }
   const commands: CiCommand[] = [];
-  for (const command of all) {
+  for (const [at, command] of all.entries()) {
     const last = commands.at(-1);
     if (last?.next.startsWith("|")) {
       const text = `${last.text} ${last.next} ${command.text}`;
@@ -31,7 +47,9 @@ export function ciCommands(script: string, folder: string): CiCommand[] {
       const isAlone = command.next !== "&";
       const isLiteral = isAlone && command.expanded.length === 0 &&
         !/ [\d&]?[<>]/.test(command.text);
-      commands.push({ ...command, isAlone, isLiteral });
+      const isCondition = command.next === "&&" &&
+        all.slice(at, -1).some(({ next }) => next !== "&&");
+      commands.push({ ...command, isAlone, isLiteral, isCondition });
     }
   }
   return commands;

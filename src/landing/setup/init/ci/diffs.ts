@@ -6,11 +6,15 @@ import { resolve } from "../shell.ts";
 import type { CiCommand } from "./commands.ts";
 
 /** A comparison with another commit asks something else, so before `--` only `HEAD` and files may be named. */
-export function isDiffCheck(project: Project, { words, folder, isLiteral }: CiCommand): boolean {
+export function isDiffCheck(
+  project: Project,
+  { words, folder, isLiteral, isCondition }: CiCommand,
+): boolean {
   const [program, subcommand, ...rest] = words.filter((word) => word !== "--no-pager");
   if (!isLiteral || program !== "git" || subcommand !== "diff") return false;
   const leading = rest.includes("--") ? rest.slice(0, rest.indexOf("--")) : rest;
-  return leading.includes("--exit-code") &&
+  // Both flags set the exit status, but scripts also use the quiet one to choose what they do next.
+  return (leading.includes("--exit-code") || leading.includes("--quiet") && !isCondition) &&
     leading.every((word) => /^(-|(HEAD|\.)$)/.test(word) || project.has(resolve(folder, word)));
 }
 
