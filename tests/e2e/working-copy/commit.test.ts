@@ -138,10 +138,27 @@ scenario(
     const { error } = await runJson(agent, ["commit", "-m", "x"], 1);
     assert.match(error.hint, /run the same command again/);
     assert.doesNotMatch(error.hint, /--no-verify/);
+    assert.match(error.message, /The hooks changed x\.py\.$/);
     await runJson(agent, ["commit", "-m", "x"]);
     assert.equal(git(agent.dir, "show", "HEAD:x.py"), "x = 1");
   },
 );
+
+scenario("a failed hook's error names the files that it changed, and no others", async () => {
+  const agent = await cloned(makeOrigin({ files: { old: "1\n", toc: "1\n" } }));
+  agent.env.PATH = process.env.PATH!;
+  for (const path of ["page", "draft"]) write(agent.dir, path, "1\n");
+  hook(agent, "pre-commit", "test ! -e old || { rm old; echo 1 >new; touch page; exit 1; }");
+  const whole = await runJson(agent, ["commit", "-m", "x"], 1);
+  assert.deepEqual(whole.error.details.changed, ["new", "old"]);
+
+  hook(agent, "pre-commit", "grep -q page toc || { echo page >toc; exit 1; }");
+  const { error } = await runJson(agent, ["commit", "-m", "x", "page"], 1);
+  assert.deepEqual(error.details.changed, ["toc"]);
+  assert.match(error.hint, /run the same command again, and name toc too/);
+  await runJson(agent, ["commit", "-m", "x", "page", "toc"]);
+  assert.equal(git(agent.dir, "show", "HEAD:toc"), "page");
+});
 
 scenario(
   "a file whose filter cannot be run is refused by name; a configured one is run",

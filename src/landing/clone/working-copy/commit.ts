@@ -5,9 +5,10 @@
  *
  * No file of the work tree is written. After a kill before HEAD has moved, the same command starts again from the files.
  */
+import fs from "node:fs";
 import { join } from "node:path";
 import { spell } from "../../../advice/spell.ts";
-import { AgentqError } from "../../../errors.ts";
+import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { isAncestor } from "../../../git/history/history.ts";
 import { lockIndex, readIndex } from "../../../git/index/index-file.ts";
 import type { IndexEntry } from "../../../git/index/index-format.ts";
@@ -22,6 +23,7 @@ import type { Oid } from "../../../git/types.ts";
 import { precomposed } from "../../../git/worktree/spelling.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { collectChanges } from "./changes.ts";
+import { withHookChanges } from "./hook-changes.ts";
 import { commitHooks, type Draft, type HookOptions } from "./hooks.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
 import { noteLeftOut } from "./left-out.ts";
@@ -102,16 +104,12 @@ export async function commit(
     const base = expandTree(objects, last?.tree ?? objects.format.emptyTree, { known: index });
     let staged: readonly IndexEntry[] = [];
 
+    const reading = { index, committed: base.leaves, named, cautious, accepts: options.accepts };
+    const isRead = selects ?? options.resolved;
+
     /** Null if there is nothing to commit. */
     const stage = (): Draft | null => {
-      const result = collectChanges(repository, copy, {
-        index,
-        committed: base.leaves,
-        named,
-        cautious,
-        accepts: options.accepts,
-        selects: selects ?? options.resolved,
-      });
+      const result = collectChanges(repository, copy, { ...reading, selects: isRead });
       staged = result.entries;
       noteLeftOut(gitDir, result.leftOut);
       for (const { path, isCurrent } of result.outputs) {
@@ -148,7 +146,26 @@ export async function commit(
       : amend
       ? ["commit", "HEAD"]
       : ["merge"];
-    const checked = async (draft: Draft | null) => draft && await hooks!.before(draft, source);
+    /** The files that have changed since `stage`. For those that it did not read, only their times can tell. */
+    const changedSince = (startedMs: number): string[] => {
+      const current = openWorkTree(workTree);
+      const { entries } = collectChanges(repository, copy, {
+        ...reading,
+        selects: isRead &&
+          ((path) => isRead(path) || (current.glance(path)?.ctimeMs ?? 0) >= startedMs),
+        onBlob: () => {},
+      });
+      return changedLeaves(staged, entries).map(({ path }) => path);
+    };
+    const checked = async (draft: Draft | null) => {
+      const startedMs = fs.lstatSync(join(gitDir, "index.lock")).ctimeMs;
+      try {
+        return draft && await hooks!.before(draft, source);
+      } catch (error) {
+        if (!isAgentqError(error, "hook-failed")) throw error;
+        throw withHookChanges(error, changedSince(startedMs), selects);
+      }
+    };
     // Without hooks all objects go into one batch, which saves syncs. Hooks need the blobs on disk.
     const draft = hooks?.hasChecks ? await checked(objects.batch(stage)) : undefined;
     const made = objects.batch(() => store(draft === undefined ? stage() : draft));
