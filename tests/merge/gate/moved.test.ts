@@ -161,6 +161,30 @@ test("a migration may be renumbered twice", () => {
   assert.ok(warnings(judge(tip, twice)).length > 0);
 });
 
+/** Each side adds a migration and rows to each table. The resolution renumbers, and puts `rows` new ones in a new file. */
+function seeded(paths: string[], own: string, rows: number): GateVerdict {
+  const tables = (text: string): Files =>
+    Object.fromEntries(paths.map((path) => [path, padded(text)]));
+  return judgeMerge([
+    { ...BASE, ...tables("") },
+    { ...BRANCH, ...tables("theirs\n") },
+    { ...OWN, ...tables(own) },
+    { ...RENUMBERED, ...tables("theirs\n"), "db/new": "row 7\n".repeat(rows) },
+  ]);
+}
+
+const TWO_ROWS: [what: string, paths: string[], own: string][] = [
+  ["rows that differ in numbers", ["db/a"], "row 1\nrow 2\n"],
+  ["equal rows", ["db/a"], "row 1\nrow 1\n"],
+  ["rows of two files", ["db/a", "db/b"], "row 1\n"],
+];
+for (const [what, paths, own] of TWO_ROWS) {
+  test(`beside a renumbering, ${what} need a new line each`, () => {
+    assert.deepEqual(refusal(seeded(paths, own, 1)).files, paths.slice(-1));
+    assert.match(warnings(seeded(paths, own, 2)).join(), /db\/new now has the lines/);
+  });
+}
+
 const NOTE = { ".changeset/owls.md": '---\n"lib": minor\n---\n\nSearch ignores accents\n' };
 const log = (entries: string): Files => ({ "CHANGELOG.md": `# lib\n\n${entries}## 1.0.0\n` });
 const RELEASE = log("## 1.1.0\n\n- 1a2b3c4: Search ignores accents\n\n");
@@ -210,3 +234,36 @@ test("a changeset that moves into the changelog gets a warning", () => {
     );
   }
 });
+
+const TEXT = "Update dependencies\n";
+const note = (...packages: string[]): string =>
+  `---\n${packages.map((name) => `"${name}": patch\n`).join("")}---\n\n${TEXT}`;
+const entries = (count: number): string => `# Changes\n\n${`- ${TEXT}`.repeat(count)}`;
+
+/** A release deletes an earlier file and the changeset that has just landed. */
+const EQUAL_TEXTS: [what: string, earlier: Files, gains: number[], passes: boolean][] = [
+  ["one entry for two changesets", { "notes/a.md": note("core") }, [1], false],
+  ["one entry for changesets in two folders", { "core/notes/a.md": note("core") }, [1], false],
+  ["the entry of a longer changeset", { "notes/a.md": `${note("core")}of core\n` }, [1], false],
+  [
+    "two entries of one changeset for two packages",
+    { "notes/a.md": note("a", "b") },
+    [1, 1],
+    false,
+  ],
+  ["two entries for two changesets", { "notes/a.md": note("a", "b") }, [2], true],
+  ["an entry in each package", { "notes/a.md": note("core") }, [1, 1], true],
+  ["one entry, and a deleted page that quotes it", { "docs/a.md": `Often: ${TEXT}` }, [1], true],
+];
+for (const [what, earlier, gains, passes] of EQUAL_TEXTS) {
+  test(`a release with ${what} ${passes ? "gets a warning" : "stops"}`, () => {
+    const logs = (counts: number[]): Files =>
+      Object.fromEntries(counts.map((count, i) => [`p${i}/CHANGELOG.md`, entries(count)]));
+    const { commit, judge } = history();
+    const before = { ...logs(gains.map(() => 0)), ...earlier };
+    const tip = commit({ ...before, "notes/b.md": note("cli") }, [commit(before)]);
+    const verdict = judge(tip, commit(logs(gains), [tip]));
+    if (passes) assert.match(warnings(verdict).join(), /a changelog now has the text/);
+    else assert.match(refusal(verdict).report, /undoes everything/);
+  });
+}
