@@ -22,6 +22,40 @@ test("--create-branch brings back a branch that was deleted while its ticket wai
     assert.equal(git(origin, "show", "rel:one"), "One");
   }));
 
+const QUEUE_FOR_REL = "save One one; agentq submit --branch rel --no-wait";
+const CREATE_REL = "agentq submit --branch rel --create-branch";
+
+test("--create-branch without waiting says that no lander brings the branch back", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada(`git push -q origin main:rel; ${QUEUE_FOR_REL}`);
+    git(origin, "branch", "-D", "rel");
+    await ada(`${CREATE_REL} --background`, 2);
+    assert.match(await ada(`${CREATE_REL} --no-wait`, 2), /--create-branch waits for its result/);
+    await ada(CREATE_REL);
+    assert.equal(git(origin, "show", "rel:one"), "One");
+    git(origin, "branch", "-D", "rel");
+    assert.match(await ada(`save Two two; ${CREATE_REL} --no-wait`, 2), /"rel" was deleted/);
+  }));
+
+test("--create-branch without waiting lands once the earlier ticket is withdrawn", () =>
+  withWorld(async ({ ada, ben, origin }) => {
+    await ada(`git push -q origin main:rel; ${QUEUE_FOR_REL}`);
+    git(origin, "branch", "-D", "rel");
+    const text = await ben(`save Two two; ${CREATE_REL} --no-wait`, 2);
+    await ben(`${/run: (agentq cancel .*)/.exec(text)![1]}; ${CREATE_REL} --no-wait`);
+    await ben("agentq land --branch rel");
+    assert.equal(git(origin, "show", "rel:two"), "Two");
+  }));
+
+test("wait names a branch that was deleted under several tickets", () =>
+  withWorld(async ({ ada, ben, origin }) => {
+    await ada(`echo '{"requires":"0.12","verify":[{"run":"true"}]}' > agentq.json; save Rules rules
+      git push -q origin main main:rel; ${QUEUE_FOR_REL}`);
+    await ben("git pull -q; save Two two; agentq submit --branch rel --no-wait");
+    git(origin, "branch", "-D", "rel");
+    assert.match(await ben("agentq wait", 2), /"rel" was renamed or deleted/);
+  }));
+
 test("with rebase, docs do not overtake a task that edits their file and restores it", () =>
   withWorld(async ({ ada, ben, titles }) => {
     const verify = [{ run: "true", paths: ["**", "!*.md"] }];

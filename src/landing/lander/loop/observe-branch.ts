@@ -9,7 +9,8 @@ import {
   lastLanded,
   unfinishedPublication,
 } from "../../queue/lease/branch-state.ts";
-import { isAnnounced } from "../../queue/lease/control.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
+import { isAnnounced, readControl } from "../../queue/lease/control.ts";
 import { faultOf } from "./faults.ts";
 import { alreadyPublished, buriedPublication } from "./partial-update.ts";
 import type { Evaluated, Verdict } from "./result.ts";
@@ -77,6 +78,21 @@ export async function observeBranch(
     if (message.agentq?.tip) return { state: "rewound", error: branchGone(queue, message) };
   }
   return { state: "sound", announced, unrecorded };
+}
+
+/** For a missing branch, throws the error that a lander without `createsBranch` is going to meet. */
+export async function assertCreatable(queue: Queue, snapshot: Snapshot): Promise<void> {
+  const control = await readControl(queue, snapshot.lock);
+  const landed = await lastLanded(queue.chains, newestResult(snapshot));
+  const anchor = anchorOf(snapshot, control, landed);
+  if (unfinishedPublication(snapshot, control) !== null) return;
+  if (anchor !== null) throw branchRewound(queue, snapshot, { anchor, landed });
+  for (let next = snapshot.next; next < snapshot.next + snapshot.unacked; next++) {
+    if (hasResult(snapshot, next) || control.cancelled.includes(next)) continue;
+    const { message } = await queue.chains.find("queue", snapshot.queue!, next);
+    if (message.agentq?.tip) throw branchGone(queue, message);
+    return;
+  }
 }
 
 /** The results of the next tickets, if they are on the branch already or the first is cancelled. */
