@@ -49,11 +49,12 @@ test("--create-branch without waiting lands once the earlier ticket is withdrawn
 
 test("wait names a branch that was deleted under several tickets", () =>
   withWorld(async ({ ada, ben, origin }) => {
-    await ada(`echo '{"requires":"0.12","verify":[{"run":"true"}]}' > agentq.json; save Rules rules
+    const settings = { requires: "0.12", verify: [{ run: "true" }], parallel: 8, batch: 16 };
+    await ada(`echo '${JSON.stringify(settings)}' > agentq.json; git add -A; save Rules rules
       git push -q origin main main:rel; ${QUEUE_FOR_REL}`);
     await ben("git pull -q; save Two two; agentq submit --branch rel --no-wait");
     git(origin, "branch", "-D", "rel");
-    assert.match(await ben("agentq wait", 2), /"rel" was renamed or deleted/);
+    assert.match(await ben("agentq wait --wait-timeout 60", 2), /"rel" was renamed or deleted/);
   }));
 
 test("with rebase, docs do not overtake a task that edits their file and restores it", () =>
