@@ -1,6 +1,6 @@
 /** Rate limits over HTTP and ssh, and the limiter itself on a simulated clock. */
 import assert from "node:assert/strict";
-import { existsSync, writeFileSync } from "node:fs";
+import { existsSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { AgentqError } from "../../../src/errors.ts";
@@ -9,6 +9,7 @@ import { openOrigin } from "../../../src/git/transport/origin.ts";
 import { createRateLimiter } from "../../../src/git/transport/protocol/rate-limit.ts";
 import { sshFault } from "../../../src/git/transport/ssh/faults.ts";
 import { commit, git, gitEnv, makeRepo, tempDir } from "../../helpers/git.ts";
+import { errPacket, status } from "./answers.ts";
 import { serveGit } from "./server.ts";
 import { createContext, repositoryOpener } from "../../../src/landing/client/call/context.ts";
 
@@ -215,4 +216,63 @@ test("a permanent ssh refusal shows the server's reason and is not retried", () 
     assert.deepEqual([code, retryable], ["origin-not-found", false]);
     assert.match(message, reason);
   }
+});
+
+const LOCKED = [
+  "Your account is locked, because a wrong password was entered too many times.",
+  "This account has been blocked. Try again later.",
+];
+
+for (const words of LOCKED) {
+  const isFinal = (error) => {
+    assert.ok(error.message.includes(words), error.message);
+    assert.doesNotMatch(error.message, /rate limit/);
+    return !error.retryable;
+  };
+
+  test(`one login over HTTP is enough for: ${words}`, async () => {
+    const server = await serveGit(tempDir());
+    try {
+      for (const answer of [status("read", 403, words), errPacket("read", words)]) {
+        let logins = 0;
+        server.intercept = (exchange, response) => {
+          logins++;
+          answer.send(exchange, response);
+          return true;
+        };
+        const origin = await openOrigin(`${server.url}/o.git`, { env: {} });
+        await assert.rejects(origin.refs(["refs/heads/"]).finally(() => origin.close()), isFinal);
+        assert.equal(logins, 1);
+      }
+    } finally {
+      await server.close();
+    }
+  });
+
+  test(`one login over ssh is enough for: ${words}`, async () => {
+    const root = tempDir();
+    const [ssh, logins] = [join(root, "ssh"), join(root, "logins")];
+    const packet = `${(words.length + 8).toString(16).padStart(4, "0")}ERR ${words}`;
+    for (const refusal of [`printf '${framed(words)}' >&2`, `printf '${packet}'`]) {
+      const script =
+        `#!/bin/sh\ncase "$*" in *-pack*) echo >> ${logins};; esac\n${refusal}; exit 1\n`;
+      writeFileSync(ssh, script, { mode: 0o755 });
+      writeFileSync(logins, "");
+      const origin = await openOrigin("git@127.0.0.1:o.git", { env: gitEnv({ GIT_SSH: ssh }) });
+      await assert.rejects(origin.refs(["refs/heads/"]).finally(() => origin.close()), isFinal);
+      assert.equal(readFileSync(logins, "utf8"), "\n");
+    }
+  });
+}
+
+test("over ssh, a host's other ways to say that it is busy count as a rate limit", () => {
+  const end = { exit: 1, killedBy: null, name: "x", command: "git-upload-pack", opened: false };
+  for (
+    const words of [
+      "Too many concurrent connections for this account.",
+      "Rate limit exceeded. This account is blocked for a moment.",
+      "The repository is locked. Try again later.",
+      "You have fetched too many times.",
+    ]
+  ) assert.equal(sshFault({ ...end, stderr: framed(words) }).details.rateLimited, true, words);
 });
