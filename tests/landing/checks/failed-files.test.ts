@@ -58,6 +58,8 @@ test("a pass reports the files that ran, and none that its output only mentions"
     ["t/test_a.py ..s.   [ 50%]\nt/test_b.py::test_b[x y] PASSED [100%]", "t/test_a.py t/test_b.py"],
     ["PASS web/t/a.test.js (5.1 s)\nPASS unit all.test.mjs", "web/t/a.test.js all.test.mjs"],
     [" ✓ t/a.test.js (2 tests) 3ms\n ✓ |web| all.test.mjs (1 test)", "t/a.test.js all.test.mjs"],
+    ["PASS unit tests web/t/a.test.js (5.1 s)\n ✓ |unit tests| all.test.mjs (1 test)", "web/t/a.test.js all.test.mjs"],
+    ["PASS web/t/a.test.js > skips all.test.mjs", "web/t/a.test.js"],
     ["ok  \texample.com/totals/api/store\t0.1s", "./store/"],
     ["t/test_a.py::test_header[t/test_b.py] PASSED", "t/test_a.py"],
     ["✔ web/t/a.test.js (1ms)\nok 1 - all.test.mjs\nignoring t/test_b.py\nt/test_b.py:3: Warning", ""],

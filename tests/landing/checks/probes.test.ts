@@ -26,6 +26,9 @@ test("the logs of Jest, Vitest and pytest name their test files, and a compiler'
     "rspec ./spec/c_spec.rb:4 # adds",
   ];
   assert.deepEqual(filesIn(lines).sort(), ["spec/c_spec.rb", "src/a.test.ts", "tests/test_b.py"]);
+  for (const project of ["unit tests", " api: unit (node 20) ", "|unit tests|"]) {
+    assert.deepEqual(filesIn([`FAIL ${project} a.test.js > reads b.test.js`]), ["a.test.js"]);
+  }
 });
 
 test("many failures in one file do not crowd out another file", () => {
