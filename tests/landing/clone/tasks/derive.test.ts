@@ -51,6 +51,10 @@ const CASES = {
   "an included task lands with the other": ["0 landed, 1 landed", [["a", FAILED], ["b", "landed", {
     includes: ["c0"],
   }]]],
+  "a refused set-up lands with the correction on top of it": ["0 landed, 1 landed", [
+    ["a", FAILED, { shared: true }],
+    ["b", "landed", { shared: true, ...ON_FIRST }],
+  ]],
   "a ticket without a task is open only for approval": ["0 refused, 1 approval", [[
     undefined,
     FAILED,
