@@ -102,6 +102,8 @@ export interface Excerpt {
   add(block: string): void;
   /** The output so far came from checks that passed, so none of its lines is a failure. */
   passed(): void;
+  /** Nothing but white space has been added. */
+  isBlank(): boolean;
   /** The report, which ends with the `closing` lines. */
   report(closing?: readonly string[]): string;
   /** After `report`, the lines around the marks of failure in the check that failed. */
@@ -142,6 +144,7 @@ export function createExcerpt(redact: Redact): Excerpt {
       recentSize += text.length;
       while (recentSize - recent[0]!.text.length > MAX_REPORT_SIZE) dropOldest();
     },
+    isBlank: () => count === 0 && recent.every(({ text }) => text.trim() === ""),
     failureLines: () => finder.found.map(({ text }) => text),
     passed() {
       for (const block of recent) block.hasPassed = true;
