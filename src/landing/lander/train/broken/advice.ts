@@ -73,9 +73,7 @@ function doubtAbout(
   const nameOf = (machine: string): string =>
     machineAmong(machine, hasPassedThere ? [] : [passedOn, ...failedOn]);
   const passed = `Commit ${short(lastPass)} passed this check on ${nameOf(passedOn)}`;
-  const tasks = refusedSince.map(({ ticket, number, title }) =>
-    `  ${taskOrTicketName(number, ticket)} ${JSON.stringify(title)}`
-  );
+  const tasks = listTasks(refusedSince);
   return [
     hasPassedThere
       ? `${passed}, and the branch now fails it there, although no commit has bypassed the queue.`
@@ -90,9 +88,17 @@ function doubtAbout(
   ];
 }
 
-function causesOf({ lastPass, count, commits, failedReverts }: Breakage): string[] {
+const listTasks = (tasks: Breakage["refusedSince"] = []): string[] =>
+  tasks.map(({ ticket, number, title }) =>
+    `  ${taskOrTicketName(number, ticket)} ${JSON.stringify(title)}`
+  );
+
+function causesOf({ lastPass, count, commits, failedReverts, skippedSince }: Breakage): string[] {
   if (lastPass === null) return ["No recent landing has passed this check."];
   const passed = `The check last passed at ${short(lastPass)}.`;
+  if (count === 0 && skippedSince) {
+    return [`${passed} Since then, this work has landed without it:`, ...listTasks(skippedSince)];
+  }
   if (count === 0) {
     return [
       `${passed} No commit has bypassed the queue since, so a tool or a service may have changed.`,
