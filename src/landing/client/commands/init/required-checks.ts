@@ -69,3 +69,13 @@ export function requiredChecks(
     return { checks: [] };
   }
 }
+
+/** The command of the file's `setup`, if the file is valid and has one. */
+export function storedSetup(top: string): string | undefined {
+  try {
+    return parseBranchConfig(readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}")).setup?.run;
+  } catch (error) {
+    if (isAgentqError(error, "pins-invalid")) return undefined;
+    throw error;
+  }
+}
