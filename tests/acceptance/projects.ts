@@ -107,7 +107,8 @@ def test_${name}():
   command: "python3 -m pytest",
 };
 
-const MAKEFILE = `test: $(patsubst %.c,build/%.o,$(wildcard *.c))
+const MAKEFILE = `.PHONY: test
+test: $(patsubst %.c,build/%.o,$(wildcard *.c))
 \tcc -o build/test build/*.o && build/test
 
 build/%.o: %.c

@@ -37,7 +37,7 @@ scenario("the README's three commands set up a project", async () => {
   const origin = join(dir, "origin.git");
   git(dir, "init", "-q", "-b", "main", "seed");
   commit(join(dir, "seed"), "Start", {
-    "Makefile": "test:\n\t@grep -q Hello greeting.txt && echo 1 test passed\n",
+    "Makefile": ".PHONY: test\ntest:\n\t@grep -q Hello greeting.txt && echo 1 test passed\n",
     "greeting.txt": "Hello\n",
   });
   git(dir, "clone", "-q", "--bare", "seed", origin);

@@ -48,7 +48,7 @@ story("a submodule and Git LFS", () => {
   return {
     env: { GIT_CONFIG_NOSYSTEM: "1" },
     files: {
-      Makefile: "test:\n\tdiff vendor/value value.bin\n",
+      Makefile: ".PHONY: test\ntest:\n\tdiff vendor/value value.bin\n",
       ".gitattributes": "*.bin filter=lfs -text\n",
     },
     prepare: `git config --global protocol.file.allow always; git submodule add ${library} vendor

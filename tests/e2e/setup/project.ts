@@ -12,7 +12,7 @@ const servers = [];
 after(() => Promise.all(servers.map((server) => server.close())));
 
 export const C_PROJECT = {
-  Makefile: "test:\n\t@cc -o app main.c && ./app\n",
+  Makefile: ".PHONY: test\ntest:\n\t@cc -o app main.c && ./app\n",
   "main.c": "int main(void) { return 0; }\n",
   ".gitignore": "app\n.env\n",
 };

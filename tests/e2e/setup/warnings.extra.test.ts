@@ -23,7 +23,9 @@ scenario("init and doctor name the same weaknesses of a check", async () => {
 });
 
 scenario("init --try names a hidden parent folder, and its remedy works", async () => {
-  const { agent } = await served({ Makefile: 'test:\n\t@case "$$PWD" in */.*) exit 1;; esac\n' });
+  const { agent } = await served({
+    Makefile: '.PHONY: test\ntest:\n\t@case "$$PWD" in */.*) exit 1;; esac\n',
+  });
   const env = { AGENTQ_STATE: join(tempDir(), ".local/state") };
   const { advice } = (await runJson(agent, ["init", "--try"], 1, { env })).trial;
   assert.match(advice.join(), /the hidden folder \S+\/\.local\. .*AGENTQ_STATE/);

@@ -43,7 +43,7 @@ test("a Mocha that --forbid-only does not reach is named", () => {
     ["npm test -- --forbid-only", mocha("npm run unit", { unit: "mocha" })],
     ["npm test -- --forbid-only", mocha("mocha a && mocha b")],
     ["npm test", mocha("nyc --reporter lcov mocha")],
-    ["make test", { Makefile: "test:\n\t./node_modules/.bin/_mocha\n" }],
+    ["make test", { Makefile: ".PHONY: test\ntest:\n\t./node_modules/.bin/_mocha\n" }],
   ]);
 });
 
@@ -65,7 +65,7 @@ test("a linter that is given its files gets no warning", () => {
     ["lefthook run pre-commit --all-files && lefthook run lint"],
     ["npm run lint -- --all-files", npm({ lint: "pre-commit run" })],
     ["yarn pre-commit", npm({ "pre-commit": "eslint .", hook: "lint-staged" })],
-    ["make lint ARGS=--all-files", { Makefile: "lint:\n\tpre-commit run $(ARGS)\n" }],
+    ["make lint ARGS=--all-files", { Makefile: ".PHONY: lint\nlint:\n\tpre-commit run $(ARGS)\n" }],
     ["./generate && git add -A && git diff --cached --name-only --exit-code"],
     ["git diff --quiet && git diff --cached --quiet"],
     ['git diff --cached --check "$AGENTQ_TIP"'],
@@ -85,8 +85,10 @@ test("a linter of staged files is named, also behind a task", () => {
     ["biome check --staged"],
     ["git diff --staged --check HEAD"],
     ["npm run lint", npm({ lint: "tsc && lint-staged" })],
-    ["make lint", { Makefile: "lint:\n\t@.venv/bin/pre-commit run\n" }],
-    ["make lint", { Makefile: "F = $(shell git diff --cached --name-only)\nlint:\n\truff $(F)\n" }],
+    ["make lint", { Makefile: ".PHONY: lint\nlint:\n\t@.venv/bin/pre-commit run\n" }],
+    ["make lint", {
+      Makefile: "F = $(shell git diff --cached --name-only)\n.PHONY: lint\nlint:\n\truff $(F)\n",
+    }],
     ["./l.sh", { "l.sh": "for f in $(git diff --cached --name-only -- src); do ruff $f; done" }],
     ["./l.sh", { "l.sh": "git diff --cached --name-only --diff-filter ACM '*.js' | xargs xo" }],
   ]);
@@ -115,9 +117,13 @@ test("an unknown command does not stand for a suite", () => {
     ["./smoke-test", PHP],
     ["bats cli.bats", PHP],
     ["phpstan analyse tests", PHP],
-    ["make test", { ...PHP, ...npm({ test: "node t.js" }), Makefile: "test:\n\tnpm test\n" }],
+    ["make test", {
+      ...PHP,
+      ...npm({ test: "node t.js" }),
+      Makefile: ".PHONY: test\ntest:\n\tnpm test\n",
+    }],
     ["python scripts/check_test_names.py", PYTHON],
     ["npm run test:docs", npm({ test: "node t.js", "test:docs": "node docs.js" })],
-    ["./smoke-test", { Makefile: "test:\n\t./demo\n" }],
+    ["./smoke-test", { Makefile: ".PHONY: test\ntest:\n\t./demo\n" }],
   ]);
 });

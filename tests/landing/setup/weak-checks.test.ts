@@ -50,13 +50,16 @@ test("the last commit does not cover a batch", () => {
 
 test("a test system is passed over unless a check or its script mentions it", () => {
   const files = {
-    Makefile: "test:\n\t./demo\n",
+    Makefile: ".PHONY: test\ntest:\n\t./demo\n",
     "CMakeLists.txt": "project(x C)\nenable_testing()\n",
   };
   assert.deepEqual(problems("make test", files), [
     "no check seems to run the project's CMake tests",
   ]);
-  assert.deepEqual(problems("make test", { ...files, Makefile: "test:\n\tctest\n" }), []);
+  assert.deepEqual(
+    problems("make test", { ...files, Makefile: ".PHONY: test\ntest:\n\tctest\n" }),
+    [],
+  );
   assert.deepEqual(problems("./ci.sh", { ...files, "ci.sh": "ctest\n" }), []);
   assert.deepEqual(problems("make test", { ...files, "CMakeLists.txt": "project(x C)\n" }), []);
   assert.deepEqual(problems("cargo test", { "package.json": '{"scripts":{"test":"node t.js"}}' }), [
@@ -102,4 +105,14 @@ test("tests in a language that init does not know are named too", () => {
   assert.deepEqual(problems("(cd rust && cargo test) && cd js && node tests.js", ports), [
     "no check seems to run tests such as c/tests.c",
   ]);
+});
+
+test("a target of make gets a warning if a folder of its name would turn it off", () => {
+  const isWarned = (Makefile, run = "make test") =>
+    problems(run, { Makefile }).some((problem) => problem.endsWith("were called test"));
+  assert.ok(isWarned(".PHONY: clean\ntest: app\n\tpytest\n"));
+  assert.ok(isWarned("test:\n\tpytest\n", "make lint && make -j2 test"));
+  assert.ok(!isWarned(".PHONY: clean \\\n  test\ntest:\n\tpytest\n"));
+  assert.ok(!isWarned("test: test.c\n\tcc -o $@ test.c\n"));
+  assert.ok(!isWarned("test: unit\nunit:\n\tpytest\n"));
 });
