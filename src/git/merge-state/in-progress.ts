@@ -32,6 +32,7 @@ import {
   writeJournal,
 } from "./in-progress-journal.ts";
 import { findLosses, planMerge, type UnmergedEntry } from "./in-progress-plan.ts";
+import { refuseLinkedFolder } from "./linked-folder.ts";
 import type { StatData } from "../index/file-stat.ts";
 import { type IndexFile, lockIndex, readIndex } from "../index/index-file.ts";
 import { refuseMissing } from "../objects/missing-blobs.ts";
@@ -204,6 +205,7 @@ async function leave(
     const writes = withoutAdopted(plan.changes, adopted.keys());
     const losses = withoutAdopted(obstacles, adopted.keys());
     if (losses.length > 0) {
+      refuseLinkedFolder(repository, context.files, index.entries, losses);
       const paths = losses.map(({ path }) => path);
       return losses[0]!.untracked
         ? refused("untracked files", `Untracked files are in the way: ${listPaths(paths)}.`, paths)

@@ -14,6 +14,7 @@ import { applyChanges, ChangedMeanwhile, undoChanges, watchPaths } from "./in-pr
 import { mergedEntries, unwritableFiles } from "./in-progress-entries.ts";
 import { makeWriters } from "./in-progress-journal.ts";
 import { findLosses, planMerge } from "./in-progress-plan.ts";
+import { refuseLinkedFolder } from "./linked-folder.ts";
 
 export interface Replacement {
   /** Describes the files as they are now. It has no unmerged entries. */
@@ -45,6 +46,7 @@ export async function replaceFiles(
   const context = fileComparison(repository, workTree, current);
   const assertUntouched = watchPaths(context.files, plan.changes);
   const losses = findLosses(context, plan.changes);
+  refuseLinkedFolder(repository, context.files, current.entries, losses);
   if (losses.length > 0) throw inTheWay(losses.map(({ path }) => path));
   refuseMissing(repository, written, repository.objects);
   const writers = makeWriters(repository, workTree, nonce, current.entries, wanted);

@@ -11,6 +11,7 @@ import { join } from "node:path";
 import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
 import { changedLeaves } from "../../../git/index/write-tree.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
+import { linkAbove } from "../../../git/worktree/unreadable.ts";
 import { untrackedPaths } from "../../../git/worktree/untracked.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
@@ -26,6 +27,15 @@ export const readLeftOut = (gitDir: string): Set<string> => readPaths(join(gitDi
 /** @throws `io-error` */
 export const noteLeftOut = (gitDir: string, paths: readonly string[]): void =>
   addPaths(join(gitDir, LEFT_OUT), paths);
+
+/** Tests for a file that only looks deleted, because a link that stays out has replaced its folder. @throws `io-error` */
+export function behindLeftOutLink(
+  gitDir: string,
+  workTree: string,
+): (file: { readonly path: string }) => boolean {
+  const [leftOut, files] = [readLeftOut(gitDir), openWorkTree(workTree)];
+  return ({ path }) => leftOut.has(linkAbove(files, path) ?? "");
+}
 
 /** @throws `io-error` */
 export const readUnignored = (gitDir: string): Set<string> => readPaths(join(gitDir, UNIGNORED));
