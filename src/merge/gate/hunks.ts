@@ -33,6 +33,8 @@ export interface MergedTexts {
 /** One edit of `side`, as far as `other` has not made it too. */
 interface SideEdit {
   readonly rule: 2 | 3 | 4;
+  /** The lines of the base that its whole hunk covers. */
+  readonly origin: Range;
   /** Its place in `other`. */
   readonly place: Range;
   /** The lines of `side` that it adds. */
@@ -76,7 +78,7 @@ export function droppedEdits(
   const isExtended = extendedLines(base, side);
   const dropped: SideEdit[] = [];
   for (const edit of edits) {
-    const { rule, place: { from, to } } = edit;
+    const { rule, origin, place: { from, to } } = edit;
     let added = edit.added.filter((line) =>
       inserted[side.ids[line]!]! < 0 && !MARKER.test(side.key(line))
     );
@@ -111,7 +113,7 @@ export function droppedEdits(
       if (added.every(survives)) continue;
     }
     // If only some of the inserted lines are gone, one part of the conflict was resolved to the other side.
-    dropped.push({ rule: rule === 3 && isPartial ? 4 : rule, place, added, removed });
+    dropped.push({ rule: rule === 3 && isPartial ? 4 : rule, origin, place, added, removed });
   }
   return { dropped, total: edits.length };
 }
@@ -162,6 +164,7 @@ function editsIn(comparison: Comparison, texts: MergedTexts, hunk: Hunk): SideEd
   const sides = filledLines(side, hunk.theirs, hunk.theirsCount);
   const others = filledLines(other, hunk.ours, hunk.oursCount);
   const rule = hunk.take !== "conflict" ? 2 : old.length === 0 ? 3 : 4;
+  const origin = { from: hunk.base, to: hunk.base + hunk.baseCount };
 
   const counts = new Map<number, [base: number, side: number, other: number]>();
   ([[base, old], [side, sides], [other, others]] as const).forEach(([text, lines], i) => {
@@ -180,6 +183,7 @@ function editsIn(comparison: Comparison, texts: MergedTexts, hunk: Hunk): SideEd
   };
   const edits = (rule === 4 ? markedConflicts(comparison, texts, hunk) : [hunk]).map((part) => ({
     rule,
+    origin,
     place: { from: part.ours, to: part.ours + part.oursCount },
     added: filledLines(side, part.theirs, part.theirsCount).filter((i) => take(side.ids[i]!, 1)),
     removed: filledLines(other, part.ours, part.oursCount).filter((i) => take(other.ids[i]!, -1)),
@@ -187,7 +191,7 @@ function editsIn(comparison: Comparison, texts: MergedTexts, hunk: Hunk): SideEd
   if (edits.length > 0 || rule !== 4 || sides.length > 0 || others.length === 0) return edits;
   // The side deleted the lines that the other changed.
   const place = { from: hunk.ours, to: hunk.ours + hunk.oursCount };
-  return [{ rule, place, added: [], removed: others }];
+  return [{ rule, origin, place, added: [], removed: others }];
 }
 
 /** Splits a conflict where both sides agree, as the merge does before it writes markers. */

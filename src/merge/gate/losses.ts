@@ -3,7 +3,7 @@ import { isRegular, type Version } from "../entry.ts";
 import type { File, Files } from "./files.ts";
 import type { DiffHunk } from "./finding.ts";
 import { droppedEdits, type MergedTexts } from "./hunks.ts";
-import { compareTexts, type Edit, editBetween, type Text } from "./lines.ts";
+import { compareTexts, type Edit, editBetween, type Range, type Text } from "./lines.ts";
 
 export interface MergedFile {
   readonly base: Version;
@@ -21,6 +21,8 @@ export interface Loss {
   readonly kind: "lines" | "mode" | "content";
   /** Null unless `kind` is "lines". */
   readonly hunk: DiffHunk | null;
+  /** For lines under rules 2 to 4: the lines of the base that the hunk of the merge covers. */
+  readonly origin?: Range;
   /** What later commits did. `superseded`: they changed this place without bringing the change back. */
   readonly state: "standing" | "superseded" | "restored";
 }
@@ -72,7 +74,7 @@ function lineLosses(
     isOwn: file.isOwn,
   });
   let later: Edit | undefined;
-  const losses = dropped.map(({ rule, place, added, removed }): Loss => {
+  const losses = dropped.map(({ rule, origin, place, added, removed }): Loss => {
     const { inserted, deleted, follow } = later ??= editBetween(comparison, result, latest);
     const isRestored = added.every((line) => inserted[side.ids[line]!]! > 0) &&
       removed.every((line) => deleted[other.ids[line]!]! > 0);
@@ -86,7 +88,7 @@ function lineLosses(
         ...removed.map((line) => ({ sign: "+" as const, text: other.source(line) })),
       ],
     };
-    return { rule, kind: "lines", hunk, state: stateOf(isRestored, isChanged) };
+    return { rule, kind: "lines", hunk, origin, state: stateOf(isRestored, isChanged) };
   });
   return { losses, total, keepsSome: dropped.length < total };
 }
