@@ -46,9 +46,9 @@ export function describeCommits(commits: readonly Classified[], kinds: readonly 
     // The subject of a removed commit may be the reason why it was removed, and a report is published.
     const title = kind === "removed" ? "" : ` ${JSON.stringify(subject.slice(0, MAX_SUBJECT))}`;
     const owner = typeof ticket === "number" ? `ticket ${ticket}` : "an earlier submission";
-    const predicate = commit.isUnproven
-      ? "resembles a commit that was removed from the branch"
-      : PREDICATES[kind] ?? `belongs to ${owner}, which is still waiting`;
+    let predicate = PREDICATES[kind] ?? `belongs to ${owner}, which is still waiting`;
+    if (commit.isReplaced) predicate = "was replaced by an amended version that has landed";
+    if (commit.isUnproven) predicate = "resembles a commit that was removed from the branch";
     const fate = isOriginalReverted ? " and was then reverted" : "";
     return `commit ${oid.slice(0, 12)}${title} ${predicate}${fate}`;
   });

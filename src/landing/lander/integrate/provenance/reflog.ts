@@ -24,6 +24,8 @@ export interface Rewrite {
   readonly new: Oid;
   /** The subjects of the commits that a rebase made. Empty for an amend. */
   readonly subjects: readonly string[];
+  /** The commit on which a rebase started to put its commits. */
+  readonly onto?: Oid;
   /** A reset took HEAD from `old` to this commit, and `new` was committed next. See recommits.ts. */
   readonly resetTo?: Oid;
   readonly isScrub?: boolean;
@@ -86,7 +88,7 @@ function* rewritesIn(repository: Repository, log: readonly ReflogEntry[]): Gener
       const before = rebase?.branch === undefined
         ? old
         : readReflog(repository, rebase.branch).find((entry) => entry.new === rebase!.new)?.old;
-      if (before && rebase?.subjects.length) yield { ...rebase, old: before };
+      if (before && rebase?.subjects.length) yield { ...rebase, old: before, onto: made };
       rebase = undefined;
     } else {
       const branch = step === "finish" ? /refs\/heads\/\S+/.exec(rest)?.[0] : undefined;

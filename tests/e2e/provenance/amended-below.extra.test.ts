@@ -1,0 +1,86 @@
+/** The lower of two stacked branches is amended to drop a file, and lands. The upper one still has the old commit. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { withWorld } from "../submit/world.ts";
+
+const STACK = `git checkout -qb lower; save Library lib debug; git tag old
+  git checkout -qb upper; save Page page; git checkout -q lower`;
+const AMEND = "git rm -q debug; git commit -q --amend --no-edit";
+const LAND = "agentq submit; git fetch -q";
+const UPPER = "git checkout -q upper";
+const REBASE = `${UPPER}; git rebase origin/main`;
+const MOVE_MAIN = `git checkout -q main; git commit -q --allow-empty -m Other; git push -q
+  git checkout -q lower; git rebase main`;
+const IN_WORKTREE = `${UPPER}; git worktree add ~/lower lower; (cd ~/lower; ${AMEND}; ${LAND})`;
+
+function story(method, script, body) {
+  return withWorld(async (world) => {
+    await world.ada(`sed -i 's/"method": "[a-z]*"/"method": "${method}"/' agentq.json
+      grep -q '"${method}"' agentq.json; git commit -qam Method --allow-empty; git push -q
+      ${STACK}; ${script}`);
+    await body({ ...world, files: () => world.files().filter((name) => name !== "agentq.json") });
+  });
+}
+
+const STOPPED = {
+  "was rebased": ["squash", `${AMEND}; ${LAND}; ${REBASE}`],
+  "was not rebased, after a look at the old commit": [
+    "merge",
+    `${AMEND}; git commit --amend -m Lib; ${LAND}; git checkout -q old; ${UPPER}`,
+  ],
+  "is behind a lower one that was rebased before and after the amend": [
+    "rebase",
+    `${MOVE_MAIN}; ${AMEND}; ${MOVE_MAIN}; ${LAND}; ${UPPER}`,
+  ],
+  "missed a fixup": [
+    "squash",
+    `git rm -q debug; git commit --fixup HEAD; git rebase -i --autosquash main; ${LAND}; ${UPPER}`,
+  ],
+  "missed an amend in a removed worktree": [
+    "squash",
+    `${IN_WORKTREE}; git worktree remove --force ~/lower`,
+  ],
+};
+for (const [name, [method, script]] of Object.entries(STOPPED)) {
+  test(`an upper branch that ${name} lands without the dropped file (${method})`, () =>
+    story(method, script, async ({ ada, files }) => {
+      const sentence = /"Library" was replaced by an amended version that has landed/;
+      const text = await ada("agentq submit", 1);
+      assert.match(text, sentence);
+      assert.match(await ada(/Run (agentq sync),/.exec(text)[1]), sentence);
+      await ada("agentq submit");
+      assert.deepEqual(files(), ["lib", "page"]);
+    }));
+}
+
+test("the hint's other command lands the dropped file on purpose", () =>
+  story("squash", IN_WORKTREE, async ({ ada, files }) => {
+    await ada(/after all, run (.*) instead/.exec(await ada("agentq submit", 1))[1]);
+    assert.deepEqual(files(), ["debug", "lib", "page"]);
+  }));
+
+const UNSTOPPED = {
+  "an amend of the message": [
+    `git commit --amend -m Lib; ${LAND}; ${UPPER}`,
+    ["debug", "lib", "page"],
+  ],
+  "a rebase with --onto": [
+    `${AMEND}; ${LAND}; git rebase --onto origin/main old upper`,
+    ["lib", "page"],
+  ],
+  "a reset that undoes the amend": [
+    `${AMEND}; ${LAND}; git reset --hard old; save More more; agentq sync`,
+    ["debug", "lib", "more"],
+  ],
+  "the loss of the reflogs": [
+    `${AMEND}; ${LAND}; ${UPPER}; git reflog expire --expire=all --all; agentq sync`,
+    ["debug", "lib", "page"],
+  ],
+};
+for (const [name, [script, expected]] of Object.entries(UNSTOPPED)) {
+  test(`after ${name}, the branch lands as it is`, () =>
+    story("squash", script, async ({ ada, files }) => {
+      await ada("agentq submit");
+      assert.deepEqual(files(), expected);
+    }));
+}
