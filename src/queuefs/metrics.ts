@@ -28,6 +28,17 @@ export function emptyMetrics(): WorkerMetrics {
   };
 }
 
+/** Returns new counters that also add each of their changes to `total`. */
+export function partOfMetrics(total: WorkerMetrics): WorkerMetrics {
+  return new Proxy(emptyMetrics(), {
+    set(part, name: keyof WorkerMetrics, value: number) {
+      total[name] += value - part[name];
+      part[name] = value;
+      return true;
+    },
+  });
+}
+
 export function addMetrics(a: WorkerMetrics, b: WorkerMetrics): WorkerMetrics {
   const sum = emptyMetrics();
   for (const name of Object.keys(sum) as (keyof WorkerMetrics)[]) sum[name] = a[name] + b[name];

@@ -40,6 +40,21 @@ export function checkQueueName(name: string): string {
   return lastValidName = name;
 }
 
+/** Returns `names` if it is a list of different queue names, and not empty. Throws `usage`. */
+export function checkQueueList(names: readonly string[]): readonly string[] {
+  const refuse = (problem: string): AgentqError =>
+    new AgentqError("usage", `invalid list of queues: ${problem}`, {
+      hint: "Name each queue once, with the most urgent one first.",
+    });
+  if (names.length === 0) throw refuse("it is empty");
+  for (const [i, name] of names.entries()) {
+    const problem = queueNameProblem(name);
+    if (problem !== null) throw refuse(`${quoted(String(name))} is not a queue name: ${problem}`);
+    if (names.indexOf(name) < i) throw refuse(`${quoted(name)} is named twice`);
+  }
+  return names;
+}
+
 /** True for a name that {@link checkQueueName} accepts. */
 export function isQueueName(name: string): boolean {
   return queueNameProblem(name) === null;

@@ -14,7 +14,7 @@ import {
   showFailed,
 } from "./operations/failed.ts";
 import { ack, quarantine, release, requeue } from "./operations/finish.ts";
-import { finishAndClaim } from "./operations/turn.ts";
+import { finishAndClaim, finishAndClaimMany } from "./operations/turn.ts";
 import { migrate } from "./operations/migrate.ts";
 import { clearQueue, createQueue, listQueues, removeQueue } from "./operations/queues.ts";
 import type { Store, StoreOptions } from "./types.ts";
@@ -46,6 +46,7 @@ export async function openStore(root: string, options: StoreOptions = {}): Promi
     claim: (queue, claimOptions) => claim(context, queue, claimOptions),
     finishAndClaim: (queue, endings, claimOptions) =>
       finishAndClaim(context, queue, endings, claimOptions),
+    finishAndClaimMany: (queues, claimOptions) => finishAndClaimMany(context, queues, claimOptions),
     renew: (receipts, owner) => renew(context, receipts, owner),
     migrate: (held, fn, migrateOptions) => migrate(context, held, fn, migrateOptions),
     ack: (...receipts) => ack(context, receipts),

@@ -5,7 +5,7 @@ import { startWaiting } from "../../../src/platform/waiting.ts";
 import { assertNoDeadLetters, timedOut, waitComplete } from "../../../src/queuefs/completion.ts";
 import { openBackend } from "../../../src/queuefs/open.ts";
 import type { CommandModule } from "../../args/spec.ts";
-import { milliseconds, withBackend } from "./common.ts";
+import { milliseconds, queuesOf, withBackend } from "./common.ts";
 import { statusDocument } from "./queues.ts";
 
 type Run = CommandModule["run"];
@@ -13,21 +13,29 @@ type Run = CommandModule["run"];
 export const wait: Run = (context, [name], flags) => {
   const startedAt = performance.now();
   const timeoutMs = milliseconds(flags, "timeout");
+  const queues = queuesOf(name!);
   return withBackend(context, flags, async (backend) => {
-    await waitComplete(backend, [name!], {
+    await waitComplete(backend, queues, {
       ...(timeoutMs === undefined ? {} : { timeoutMs }),
       startedAt,
       signal: context.signal,
       onProgress: (counts) => {
-        const { pending, processing } = counts.get(name!)!;
-        context.progress.update(`${name}: ${pending} pending, ${processing} processing`);
+        const parts = [...counts].map(([queue, { pending, processing }]) =>
+          `${queue}: ${pending} pending, ${processing} processing`
+        );
+        context.progress.update(parts.join("; "));
       },
       onFault: ({ message }) => context.progress.update(`${name}: still waiting: ${message}`),
     });
-    if (flags["fail-on-dead-letters"]) await assertNoDeadLetters(backend, name!);
-    context.print(statusDocument({ pending: 0, processing: 0 }), () => `${name} is complete`);
+    if (flags["fail-on-dead-letters"]) {
+      for (const queue of queues) await assertNoDeadLetters(backend, queue);
+    }
+    context.print(
+      statusDocument({ pending: 0, processing: 0 }),
+      () => queues.map((queue) => `${queue} is complete`).join("\n"),
+    );
     return 0;
-  }, { queue: name, open: openWithin(timeoutMs, context.signal) });
+  }, { queue: queues[0], open: openWithin(timeoutMs, context.signal) });
 };
 
 /** How long one call may wait for a database lock. The wait blocks the process, including timers and signals. */

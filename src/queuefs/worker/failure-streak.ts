@@ -3,7 +3,8 @@ import { AgentqError } from "../../errors.ts";
 
 export interface FailureStreak {
   succeeded(): void;
-  failed(id: string): void;
+  /** The same id in another queue is a different job. */
+  failed(id: string, queue?: string): void;
 }
 
 /** Calls `stop` once `limit` different jobs have failed without a success between them. */
@@ -11,13 +12,13 @@ export function createFailureStreak(
   limit: number | undefined,
   stop: (error: AgentqError) => void,
 ): FailureStreak {
-  const ids = new Set<string>();
+  const ids = new Map<string, string>();
   return {
     succeeded: () => ids.clear(),
-    failed(id) {
-      if (limit === undefined || ids.add(id).size < limit) return;
+    failed(id, queue = "") {
+      if (limit === undefined || ids.set(`${queue} ${id}`, id).size < limit) return;
       const why = limit === 1 ? "a job failed" : `${limit} different jobs failed in a row`;
-      const details = { ids: [...ids] };
+      const details = { ids: [...ids.values()] };
       stop(new AgentqError("too-many-failures", `the worker stopped because ${why}`, { details }));
     },
   };

@@ -15,8 +15,8 @@ const MAX_INTERVAL_MS = 300_000;
 export interface Pause {
   /** How many jobs may start now. */
   allowance(): number;
-  /** Records the start of a job, which reports its end through the result. */
-  start(id: string): StartedJob;
+  /** Records the start of a job, which reports its end through the result. `tell` gets the events that it causes. */
+  start(id: string, options?: { readonly tell?: (event: WorkerEvent) => void }): StartedJob;
 }
 
 interface StartedJob {
@@ -26,7 +26,7 @@ interface StartedJob {
 }
 
 export function createPause(
-  tell: (event: WorkerEvent) => void,
+  tellByDefault: (event: WorkerEvent) => void,
   now: () => number = () => performance.now(),
 ): Pause {
   let current: { readonly intervalMs: number; nextStart: number } | null = null;
@@ -35,7 +35,7 @@ export function createPause(
       if (current === null) return Infinity;
       return now() < current.nextStart ? 0 : 1;
     },
-    start(id) {
+    start(id, { tell = tellByDefault } = {}) {
       const startedIn = current;
       if (current !== null) current.nextStart = now() + current.intervalMs;
       return {

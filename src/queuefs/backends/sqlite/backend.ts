@@ -4,6 +4,7 @@
 import { absolutePath } from "../../../platform/fs/directory.ts";
 import { type LeaseClock, systemClock } from "../../clock.ts";
 import type { QueueBackend } from "../../contract.ts";
+import { registerMultiQueue } from "../../multi-queue.ts";
 import { checkQueueName } from "../../names.ts";
 import { recoverWatching } from "../../watch.ts";
 import { dueAfter, noQueue, realPlace } from "../shared.ts";
@@ -38,7 +39,7 @@ export function sqliteBackend(
     return queue;
   };
 
-  return withArgumentChecks({
+  const backend = withArgumentChecks({
     kind: "sqlite",
     storesDelays: true,
     label: db.label,
@@ -116,5 +117,9 @@ export function sqliteBackend(
       prune: async (queue, which = {}) => pruneFailed(db, known(queue), which),
     },
     close: async () => db.close(),
+  });
+  return registerMultiQueue(backend, {
+    settleAndDequeue: async (steps, options) =>
+      take.settleAndDequeueSeveral(db, steps, options, clock),
   });
 }

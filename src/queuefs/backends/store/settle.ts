@@ -25,13 +25,9 @@ export function settling(
     claiming: Omit<ClaimOptions, "id" | "ids"> = { count: 0 },
   ): Promise<{ settlements: Settlement[]; claims: Claim[] }> => {
     checkQueueName(queue);
-    const held = await findClaims(store, queue, endings.map(({ receipt }) => receipt));
-    const { outcomes, claims } = await store.finishAndClaim(
-      queue,
-      endings.flatMap((ending, i) => held[i] ? [storeEnding(ending, held[i], now)] : []),
-      claiming,
-    );
-    const settlements = held.map((receipt) => receipt === null ? "stale" : outcomes.shift()!);
+    const found = await findEndings(store, queue, endings, now);
+    const { outcomes, claims } = await store.finishAndClaim(queue, found.endings, claiming);
+    const settlements = found.settlements(outcomes);
     if (claims.length === 0 && settlements.every((each) => each === "stale")) {
       await requireQueue(queue);
     }
@@ -64,6 +60,21 @@ export function settling(
   };
 
   return { finish, renew };
+}
+
+/** Converts endings for the store. Those whose claim is gone are left out, and `settlements` reports them as stale. */
+export async function findEndings(
+  store: Store,
+  queue: string,
+  endings: readonly Ending[],
+  now: () => number,
+): Promise<{ endings: ClaimEnding[]; settlements(outcomes: Settlement[]): Settlement[] }> {
+  const held = await findClaims(store, queue, endings.map(({ receipt }) => receipt));
+  return {
+    endings: endings.flatMap((ending, i) => held[i] ? [storeEnding(ending, held[i], now)] : []),
+    settlements: (outcomes) =>
+      held.map((receipt) => receipt === null ? "stale" : outcomes.shift()!),
+  };
 }
 
 function storeEnding(ending: Ending, receipt: StoreReceipt, now: () => number): ClaimEnding {

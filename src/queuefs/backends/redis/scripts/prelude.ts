@@ -54,7 +54,8 @@ export function script(name: string, source: string, readOnly = false): Script {
   return plain(name, permissions(source, Math.max(...keys)) + source, readOnly);
 }
 
-function plain(name: string, source: string, readOnly: boolean): Script {
+/** Builds a script from source that checks its own permissions. */
+export function plain(name: string, source: string, readOnly: boolean): Script {
   const sha = createHash("sha1").update(source).digest("hex");
   return { name, source, sha, keys: [], readOnly };
 }
