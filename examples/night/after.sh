@@ -25,12 +25,20 @@ defer() {
   exit 1
 }
 
+# A job whose priority is raised moves from night to night-urgent, so they are read in that order.
+list_jobs() {
+  case $queue in night | night-urgent) ;; *) agentq queue messages "$queue"; return ;; esac
+  agentq queue messages night || return
+  names=$(agentq queue ls) || return
+  if printf '%s\n' "$names" | grep -qx night-urgent; then agentq queue messages night-urgent; fi
+}
+
 look_up() { task=$(agentq status --key="$key" --remote "$ORIGIN" --json); }
 
 for key in $(LC_ALL=C sed -n 's/^After:[[:space:]]*\([A-Za-z0-9._-]\{1,\}\)[[:space:]]*$/\1/p' "$job"); do
   [ "$key" != "$AGENTQ_MESSAGE_ID" ] || give_up "which is the job itself"
   if ! look_up; then
-    waiting=$(agentq queue messages "$queue")
+    waiting=$(list_jobs)
     case $waiting in *"{\"id\":\"$key\""*) defer ;; esac
     # Its job may have submitted and ended since the first look.
     look_up || :

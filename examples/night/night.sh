@@ -1,5 +1,5 @@
 #!/bin/sh
-# Works through the job queue "night", repairs what is refused, and exits 0 if every job has landed.
+# Works through the job queues "night-urgent" and "night", repairs what is refused, and exits 0 if every job has landed.
 # See docs/guides/night-shift.md for ORIGIN, AGENT, CONTAINER and the variables that start with NIGHT_.
 set -u
 : "$ORIGIN" "$AGENT" "$CONTAINER"
@@ -23,6 +23,8 @@ repair() {
 
 mkdir -p jobs logs
 agentq queue messages night >>enqueued.jsonl || exit 2
+agentq queue create night-urgent >/dev/null || exit 2
+agentq queue messages night-urgent >>enqueued.jsonl || exit 2
 if [ ! -d repairs ]; then
   step . agentq clone "$ORIGIN" repairs || exit 2
   (cd repairs && "$scripts/check-settings.sh") || { rm -rf repairs; exit 2; }
@@ -35,7 +37,7 @@ lander=$!
 worker=
 trap 'deadline=0; kill $! $worker 2>/dev/null' INT TERM HUP
 
-start jobs agentq queue work night --until-empty --concurrency 4 --max-failures 8 \
+start jobs agentq queue work night-urgent,night --until-empty --concurrency 4 --max-failures 8 \
   --fail-status 65 --pause-status 75 --job-timeout "${AGENTQ_JOB_TIMEOUT:-3600}" \
   --log-dir ../logs -- "$scripts/after.sh" "$CONTAINER" "$scripts/job.sh"
 worker=$!

@@ -117,6 +117,33 @@ scenario(
 );
 
 scenario(
+  "a night takes an urgent task first, waits across its queues, and counts both",
+  () =>
+    withWorld(async ({ ada, server, titles }) => {
+      const agent = "#!/bin/sh\ntest $AGENTQ_KEY != idle || exit 65; cat > $AGENTQ_KEY";
+      const shell = setUp(server, agent, '#!/bin/sh\nexec "$1"');
+      const guide = fs.readFileSync(join(NIGHT, "../../../docs/guides/night-shift.md"), "utf8");
+      const [, urgent] = /## An urgent task\s+```sh\n([^`]*)/.exec(guide);
+      const text = await ada(
+        `${shell}; agentq queue create night
+        agentq queue enqueue night 'Early\nAfter: late' --id early
+        agentq queue enqueue night First --id first
+        ${urgent}
+        agentq queue enqueue night-urgent 'Late\nAfter: first' --id late
+        agentq queue enqueue night-urgent Idle --id idle
+        AGENTQ_VERBOSE=1 NIGHT_POLL_SECONDS=1 ${NIGHT} 2>&1`,
+        1,
+      );
+      assert.deepEqual(
+        [...text.matchAll(/ in (night\S*): started/g)].slice(0, 4).map(([, queue]) => queue),
+        ["night-urgent", "night-urgent", "night-urgent", "night"],
+      );
+      assert.match(text, /\nidle dead-letter\n4 of 5 jobs landed, 1 dead-letter\n$/);
+      assert.deepEqual(titles().sort(), ["Early", "First", "Fix the login", "Late"]);
+    }),
+);
+
+scenario(
   "a job starts its agent only if the work can be committed under its title",
   () =>
     withWorld(async ({ ada, server }) => {
