@@ -6,6 +6,7 @@
  *   batches of 100                       at least 5× one at a time, per message
  *   dequeue+ack with 100, 10,000 and 1,000,000 pending     flat
  *   the same with none and with 100,000 delayed            flat
+ *   a worker's jobs in the last of three queues            at most 1.43× one queue's time (0.7× its speed)
  *   beside plainjob, liteque (SQLite), bullmq (Redis)      ahead, step by step and as workers
  *
  * "Step by step" calls enqueue, dequeue and ack one after the other. A worker is what programs run: each
@@ -74,6 +75,31 @@ function agentqWorker(backend: QueueBackend, queue: string): Subject {
     await worker.done;
     if (worker.metrics.processed !== count) throw new Error("not all were handled");
   };
+}
+
+/** Compares workers on one queue and on three, of which only the last has jobs. Filling the queue is not timed. */
+async function priorities(name: string, backend: QueueBackend): Promise<void> {
+  const count = CYCLES * 4;
+  const worker = (queues: string | string[]): Entry => [
+    async () => {
+      const { done, metrics } = startWorker(backend, queues, async () => {}, { untilEmpty: true });
+      await done;
+      if (metrics.processed !== count) throw new Error("not all were handled");
+    },
+    count,
+    () => backend.enqueue("low", Array.from({ length: count }, () => ({ data: PAYLOAD }))),
+  ];
+  await backend.create("low");
+  await compare(
+    `${name}: priorities, per job`,
+    {
+      "one queue": worker("low"),
+      "last of three": worker(["high", "normal", "low"]),
+      "one queue again": worker("low"),
+    },
+    "last of three at most 1.43×",
+    1,
+  );
 }
 
 /** The same tables, one prepared statement a step, nothing else. */
@@ -147,7 +173,11 @@ async function bareRedis(client: Redis, prefix: string): Promise<Subject> {
   };
 }
 
-async function time(subject: Subject, count: number): Promise<number> {
+type Entry = [subject: Subject, count: number, prepare?: () => Promise<unknown>];
+
+async function time([subject, whole, prepare]: Entry, turns = 1): Promise<number> {
+  const count = whole / turns;
+  await prepare?.();
   const started = performance.now();
   await subject(count);
   return (performance.now() - started) * 1000 / count;
@@ -162,19 +192,18 @@ const median = (values: number[]) => values.sort((a, b) => a - b)[values.length 
  */
 async function compare(
   title: string,
-  subjects: Record<string, [Subject, count: number]>,
+  subjects: Record<string, Entry>,
   target: string,
   turns = 10,
 ): Promise<void> {
   if (!only.test(title)) return;
   const names = Object.keys(subjects);
   const times = new Map<string, number[]>(names.map((name) => [name, []]));
-  for (const name of names) await time(subjects[name]![0], subjects[name]![1]); // Warm.
+  for (const name of names) await time(subjects[name]!); // Warm.
   for (let turn = 0; turn < rounds * turns; turn++) {
     for (let i = 0; i < names.length; i++) {
       const name = names[(i + turn) % names.length]!;
-      const [subject, count] = subjects[name]!;
-      times.get(name)!.push(await time(subject, count / turns));
+      times.get(name)!.push(await time(subjects[name]!, turns));
     }
   }
   const [first] = names;
@@ -261,6 +290,7 @@ try {
     "one at a time at least 5×",
     5,
   );
+  await priorities("sqlite", sqlite);
   await sqlite.create("w");
   for (
     const [name, rival] of [
@@ -332,6 +362,7 @@ try {
       "one at a time at least 5×",
       5,
     );
+    await priorities(title, redis);
     const bull = await bullmq(port);
     if (bull) {
       await compare(`${title}: beside bullmq`, {
