@@ -116,6 +116,8 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "wait --all",
     "wait --key",
     "wait --leave-unsubmitted",
+    "warm --background",
+    "warm --checks",
   ]);
   const enqueue = COMMANDS.find(({ path }) => path.join(" ") === "queue enqueue")!;
   assert.match(commandHelp(enqueue), /only on the command line: --id, --delay, --accept\.\n/);
