@@ -32,7 +32,16 @@ scenario(
     const env = { AGENTQ_STATE: "/box/state" };
     const [image, first] = [container("image-builder"), clone({ env })];
     assert.equal((await run(first, ["warm"], { wrapper: image.wrapper })).status, 0);
-    assert.throws(() => execFileSync("grep", ["-r", "image-builder", join(image.root, "box")]));
+    const bootId = fs.readFileSync("/proc/sys/kernel/random/boot_id", "utf8").trim();
+    assert.throws(() =>
+      execFileSync("grep", [
+        "-r",
+        "-eimage-builder",
+        `-e${bootId}`,
+        join(image.root, "box"),
+        first.dir,
+      ])
+    );
     for (const agent of [first, clone({ env })]) {
       const { status, stderr } = await submit(agent, {}, container(agent.name, image));
       assert.deepEqual([status, installs()], [0, 1], stderr);

@@ -82,12 +82,14 @@ scenario("a failed or killed warm-up leaves nothing trusted", async () => {
   during("touch node_modules/half; echo 'npm error code EAI_AGAIN'; exit 1");
   const failed = await warm(agent, 1);
   assert.deepEqual([failed.outcome, failed.isReady], ["failed", false]);
-  assert.match(failed.report, /could not reach a server.* run agentq warm/);
+  assert.doesNotMatch(failed.report, /agentq warm/);
+  agentCommit(agent, { a: "" });
+  assert.match((await runJson(agent, ["try"], 1)).report, /could not reach a server.* agentq warm/);
   during("touch node_modules/half; kill -9 $PPID $$");
   assert.notEqual((await start(agent, ["warm"]).done).status, 0);
   during("");
   assert.deepEqual(missesOf(await submit(agent)), ["the last run in its checkout did not finish"]);
-  assert.equal(installs(), 3);
+  assert.equal(installs(), 4);
 });
 
 scenario("it says if the next run would install all the same", async () => {
