@@ -1,5 +1,5 @@
 /** A repository on a host, real or fake, as its owner and its CI service control it. */
-import type { HostKind } from "../../src/landing/lander/hosts/host.ts";
+import type { HostKind } from "../../src/git/hosts.ts";
 import { type Agent, makeAgent } from "../e2e/harness/agent.ts";
 import type { TestOrigin } from "../e2e/harness/origin.ts";
 import { sleep } from "../e2e/harness/scenario.ts";

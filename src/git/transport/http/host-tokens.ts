@@ -2,6 +2,7 @@
  * Finds the tokens of GitHub's and GitLab's command-line tools. A server can claim to be either host, so a token
  * goes only to the name that it was issued for.
  */
+import { HOSTS } from "../../hosts.ts";
 import { findProgram } from "../../config/installed-git.ts";
 import { type ProgramContext, run } from "./credential-programs.ts";
 import type { StoredCredential } from "./credentials.ts";
@@ -32,7 +33,7 @@ export async function* hostTokens(
 }
 
 function variablesFor(url: URL, env: Env): string[] {
-  if (url.host === "github.com" || url.host.endsWith(".ghe.com")) return GITHUB;
+  if (HOSTS.github.service?.names.test(url.host)) return GITHUB;
   return [
     ...namesHost(env.GH_HOST, url) ? ENTERPRISE : [],
     ...namesHost(env.GITLAB_HOST || "gitlab.com", url) ? ["GITLAB_TOKEN"] : [],

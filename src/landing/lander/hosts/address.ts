@@ -1,11 +1,11 @@
 /** Derives the address of a host's API from the remote and git's configuration, never from a committed file. */
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { type HostKind, HOSTS, serviceKind } from "../../../git/hosts.ts";
 import type { ConnectOptions } from "../../../git/transport/http/connect.ts";
 import { parseRemoteUrl, type RemoteLocation } from "../../../git/transport/remote.ts";
 import { hostName, readSshConfig } from "../../../git/transport/ssh/client-config.ts";
 import { urlDecoded } from "../../../git/transport/url-decode.ts";
-import type { HostKind } from "./host.ts";
 
 export interface Address {
   /** The repository's HTTP URL, by which git's credentials and `http.*` settings are found. */
@@ -18,10 +18,9 @@ export interface Address {
   readonly isGuess: boolean;
 }
 
-const SSH_ALIASES = new Map([["ssh.github.com", "github.com"], [
-  "altssh.gitlab.com",
-  "gitlab.com",
-]]);
+const SSH_ALIASES = new Map(
+  Object.values(HOSTS).flatMap(({ service }) => service?.sshAliases ?? []),
+);
 
 export const addressSetting = (remote?: string | null): string =>
   `remote.${remote ?? "NAME"}.agentqHost`;
@@ -48,23 +47,19 @@ export function addressOf(remoteUrl: string, options: ConnectOptions): Address |
 }
 
 /** The kind of a public service, by its name. */
-export function knownKind({ url: { hostname } }: Address): HostKind | null {
-  if (hostname === "github.com" || hostname.endsWith(".ghe.com")) return "github";
-  return hostname === "gitlab.com" ? "gitlab" : null;
-}
+export const knownKind = ({ url }: Address): HostKind | null => serviceKind(url.hostname);
 
 /** The API's root URL, and the repository's URL below it. */
 export function apiUrls(kind: HostKind, address: Address): { root: string; repository: string } {
   const { url, prefix, path } = address;
-  if (kind === "gitlab") {
-    const root = `${url.origin}${encodePath(prefix ?? [])}/api/v4`;
+  const { api, service } = HOSTS[kind];
+  if (api.hasNestedGroups) {
+    const root = url.origin + encodePath(prefix ?? []) + api.path;
     return { root, repository: `${root}/projects/${encodeURIComponent(path.join("/"))}` };
   }
-  const server = url.origin + encodePath(prefix ?? path.slice(0, -2));
-  const github = knownKind(address) === "github"
+  const root = service?.hasApiName && knownKind(address) === kind
     ? `https://api.${url.hostname}`
-    : `${server}/api/v3`;
-  const root = kind === "gitea" ? `${server}/api/v1` : github;
+    : url.origin + encodePath(prefix ?? path.slice(0, -2)) + api.path;
   return { root, repository: `${root}/repos${encodePath(path.slice(-2))}` };
 }
 

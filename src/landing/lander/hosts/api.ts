@@ -1,11 +1,12 @@
 /** Calls a host's REST API: validates replies, reads all pages, revalidates with ETags and waits for rate limits. */
 import * as z from "zod/mini";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { type HostKind, HOSTS } from "../../../git/hosts.ts";
 import { retryTransient } from "../../../git/transport/protocol/again.ts";
 import { type RateLimiter, rateLimitHint } from "../../../git/transport/protocol/rate-limit.ts";
 import { classifyAnswer } from "../../../git/transport/protocol/temporary.ts";
 import { withoutSecrets } from "../../../secrets/redactor.ts";
-import { HOST_NAMES, type HostKind, oneLine, PERMISSIONS } from "./host.ts";
+import { oneLine } from "./host.ts";
 import type { Reply, Request, Wire } from "./wire.ts";
 
 const MAX_PAGES = 100;
@@ -59,8 +60,7 @@ export function createApi(
   const exchange = (request: Request, signal: AbortSignal): Promise<Reply> =>
     limiter.run(async () => {
       const reply = await send(request, signal);
-      // GitHub does not count the request if nothing has changed.
-      if (kind !== "github" || reply.status !== 304) requests++;
+      if (HOSTS[kind].api.countsUnchanged || reply.status !== 304) requests++;
       const isExpected = reply.status === 304 || request.isLog && reply.status === 302;
       if (reply.status >= 300 && !isExpected) throw failure(kind, request, reply);
       return reply;
@@ -87,7 +87,7 @@ export function createApi(
     const problem = json === undefined ? "it is not JSON" : `${field} is missing or invalid`;
     throw new AgentqError(
       "host-error",
-      `The reply of ${url} is not what ${HOST_NAMES[kind]} sends: ${problem}.`,
+      `The reply of ${url} is not what ${HOSTS[kind].name} sends: ${problem}.`,
       // A maintenance page goes away by itself.
       { retryable: json === undefined },
     );
@@ -109,7 +109,7 @@ export function createApi(
       return stored?.status === 200 ? stored.text! : null;
     },
     async list(url, schema, signal) {
-      const [parameter, size] = kind === "gitea" ? ["limit", 50] : ["per_page", 100];
+      const [parameter, size] = HOSTS[kind].api.pageSize;
       const items = [];
       // Pages are requested by number, so that a Link header cannot send the token elsewhere.
       for (let page = 1; page <= MAX_PAGES; page++) {
@@ -141,7 +141,7 @@ function failure(kind: HostKind, { method, url }: Request, reply: Reply): Agentq
   const said = oneLine(withoutSecrets(
     Object.values(z.safeParse(errorBody, json).data ?? {}).flat(2).filter(Boolean).join("; "),
   ));
-  const message = `${HOST_NAMES[kind]} answered ${method} ${url.split("?")[0]} ` +
+  const message = `${HOSTS[kind].name} answered ${method} ${url.split("?")[0]} ` +
     `with HTTP ${status}${said ? `: ${said}` : "."}`;
   const details = { status, remoteOutput: said };
   const retryAfter = pauseOf(reply, said);
@@ -152,7 +152,7 @@ function failure(kind: HostKind, { method, url }: Request, reply: Reply): Agentq
     });
   }
   if (classifyAnswer({ status })) return new AgentqError("server-error", message, { details });
-  const needs = oneLine(headers.get("x-accepted-github-permissions") ?? PERMISSIONS[kind]);
+  const needs = oneLine(headers.get("x-accepted-github-permissions") ?? HOSTS[kind].permissions);
   if (status === 403) {
     return new AgentqError("forbidden", message, { details, hint: `The token needs ${needs}.` });
   }

@@ -2,6 +2,7 @@
 import process from "node:process";
 import * as z from "zod/mini";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import type { HostKind } from "../../../git/hosts.ts";
 import { type GitConfig, openConfig } from "../../../git/config/config.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { createRateLimiter } from "../../../git/transport/protocol/rate-limit.ts";
@@ -11,7 +12,7 @@ import { createApi } from "./api.ts";
 import { giteaHost } from "./gitea.ts";
 import { githubHost } from "./github.ts";
 import { gitlabHost } from "./gitlab.ts";
-import type { Host, HostKind } from "./host.ts";
+import type { Host } from "./host.ts";
 import { withLogin } from "./login.ts";
 import { downloadLog, openWire, type Reply, type Wire } from "./wire.ts";
 

@@ -4,14 +4,13 @@
  *   hosted-branch.ts   what the lander calls: runs.ts, publisher.ts and admission.ts, over staging.ts
  *   judge.ts           reads a staged commit's jobs, and gets their verdict from verdict.ts
  *   expected/          tells the judge which CI must report
+ *   git/hosts.ts       the table of what differs between hosts
  *   connect.ts         finds the API from the remote (address.ts) and picks a client
  *   github.ts, gitlab.ts, gitea.ts   implement {@link Host} over api.ts, with their CI in *-ci.ts
  */
 import { commandName } from "../../../advice/command.ts";
+import { type HostKind, HOSTS } from "../../../git/hosts.ts";
 import type { Oid } from "../../../git/types.ts";
-
-export const HOST_NAMES = { github: "GitHub", gitlab: "GitLab", gitea: "Gitea" } as const;
-export type HostKind = keyof typeof HOST_NAMES;
 
 /** The branch's rules, as they apply to the account in use. */
 export interface BranchRules {
@@ -104,9 +103,8 @@ export interface PullRequest {
   readonly labels: readonly string[];
 }
 
-/** GitHub ignores the case of labels. */
 export function hasLabel(kind: HostKind, { labels }: PullRequest, label: string): boolean {
-  const normal = (name: string): string => kind === "github" ? name.toLowerCase() : name;
+  const normal = (name: string): string => HOSTS[kind].ignoresLabelCase ? name.toLowerCase() : name;
   return labels.map(normal).includes(normal(label));
 }
 
@@ -151,14 +149,6 @@ export interface Host extends HostCi {
   /** Present if `marksMerged` can be `on-request`. */
   markMerged?(number: number, commit: Oid, signal: AbortSignal): Promise<void>;
 }
-
-/** What a token needs, for hints. */
-export const PERMISSIONS: Readonly<Record<HostKind, string>> = {
-  github: "write access to Contents, Pull requests, Workflows and Actions, and read access to " +
-    "Commit statuses (for a classic token, the repo and workflow scopes)",
-  gitlab: "the api scope and a role that is allowed to merge",
-  gitea: "the write:repository scope",
-};
 
 /** Keeps the item with the highest id for each key. */
 export function newestBy<T extends { readonly id: number }>(

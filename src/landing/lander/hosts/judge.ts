@@ -5,11 +5,12 @@
  *            │                              ├── something is still running ───▶ pending
  *            └── failed or pending          └── no ───────────────────────────▶ failed, with the host's reason
  */
+import { HOSTS } from "../../../git/hosts.ts";
 import type { Oid } from "../../../git/types.ts";
 import { withOpenFailures } from "./expected/allowed-failures.ts";
 import { expectationOf } from "./expected/expectation.ts";
 import { type CiFiles, readCiFiles } from "./expected/files.ts";
-import { HOST_NAMES, type JobReport } from "./host.ts";
+import type { JobReport } from "./host.ts";
 import { excerpts } from "./logs.ts";
 import { assertCanPublish } from "./publisher.ts";
 import type { Rerun } from "./stage-refs.ts";
@@ -149,7 +150,7 @@ export function createJudge(target: Target): Judge {
     if (objection === null) return verdict;
     const blocked = (state: Verdict["state"], why: string): Judgement => {
       const verb = state === "failed" ? "will not merge" : "is not ready to merge";
-      const text = `${HOST_NAMES[host.kind]} ${verb} pull request ${pull.number}: ${why}`;
+      const text = `${HOSTS[host.kind].name} ${verb} pull request ${pull.number}: ${why}`;
       const report = `${verdict.report}\n${text}`;
       return { ...verdict, state, checks: [text], report, isBlocked: true };
     };

@@ -1,6 +1,7 @@
 /** Signs API requests with AGENTQ_TOKEN, the token of the host's own tool, or git's credential for the remote. */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../../../errors.ts";
+import { type HostKind, HOSTS } from "../../../git/hosts.ts";
 import { authorization, type Credential } from "../../../git/transport/http/authorization.ts";
 import type { ConnectOptions } from "../../../git/transport/http/connect.ts";
 import {
@@ -13,7 +14,6 @@ import { hostTokens } from "../../../git/transport/http/host-tokens.ts";
 import { rereadSettings } from "../../../git/transport/http/reread.ts";
 import { noteSent } from "../../../git/transport/redaction.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
-import { HOST_NAMES, type HostKind, PERMISSIONS } from "./host.ts";
 import { configuredHeaders, type Wire } from "./wire.ts";
 
 /**
@@ -67,22 +67,22 @@ export function withLogin(
     const problem = rejected.size === 0
       ? "needs a token, and there is none"
       : `does not accept the credential from ${[...rejected.values()].join(" or from ")}`;
+    const { login } = HOSTS[kind].commands;
     throw new AgentqError(
       "auth-required",
-      `The ${HOST_NAMES[kind]} API of ${home.host} ${problem}.`,
+      `The ${HOSTS[kind].name} API of ${home.host} ${problem}.`,
       {
-        hint: `Set AGENTQ_TOKEN to a token with ${PERMISSIONS[kind]}.` +
-          (kind === "github" ? ` Or run gh auth login --hostname ${shellWord(home.host)}` : ""),
+        hint: `Set AGENTQ_TOKEN to a token with ${HOSTS[kind].permissions}.` +
+          (login ? ` Or run ${login} ${shellWord(home.host)}` : ""),
         details: { status: 401, ofApi: rejected.size > 0, ...(wasAccepted && { wasAccepted }) },
       },
     );
   };
 }
 
-/** Gitea takes the same header as for git. The others want the token alone. */
 function headerFor(kind: HostKind, credential: Credential): string {
   const { username, password, header } = credential;
-  if (kind === "gitea" || header !== undefined) return authorization(credential);
+  if (HOSTS[kind].api.takesGitLogin || header !== undefined) return authorization(credential);
   const token = /^(x|x-oauth-basic|)$/.test(password) ? username : password;
   noteSent(token);
   return `Bearer ${token}`;

@@ -5,10 +5,11 @@
 import { advice, hintOf } from "../../../advice/text.ts";
 import { command } from "../../../advice/command.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { HOSTS } from "../../../git/hosts.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Publisher, PublishOutcome, Staging } from "../workspace/hosted.ts";
 import { whyUnusable } from "./admission.ts";
-import { type BranchRules, type Declined, HOST_NAMES, type PullRequest } from "./host.ts";
+import type { BranchRules, Declined, PullRequest } from "./host.ts";
 import { readStageRefs } from "./stage-refs.ts";
 import { isStagingPull, pullOf, stage } from "./staging.ts";
 import { moveRefs, pauseAfter, readTip, type Target } from "./target.ts";
@@ -106,7 +107,7 @@ export function createPublisher(target: Target): Publisher<Staging> {
       }
       const error = new AgentqError("push-refused", `the host refused the merge: ${why}`, {
         ...hintOf(
-          advice`Check the rules of ${branchName} on ${HOST_NAMES[host.kind]}, then run ${
+          advice`Check the rules of ${branchName} on ${HOSTS[host.kind].name}, then run ${
             command("land")
           }.`,
         ),

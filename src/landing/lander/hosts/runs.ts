@@ -1,5 +1,6 @@
 /** The check provider whose runs are staged commits. It paces its own requests. */
 import { isAgentqError } from "../../../errors.ts";
+import { hasWording } from "../../../git/hosts.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { HostedBranch, HostedRun, HostedStatus } from "../workspace/hosted.ts";
 import type { Admission } from "./admission.ts";
@@ -34,10 +35,6 @@ interface Watch extends Subject {
   /** The last progress line about CI that has not reported. */
   notice?: string;
 }
-
-/** Refusals that concern the branch or the account and not the ticket, which therefore stays queued. */
-const OF_BRANCH =
-  /locked branch|branch is locked|not authorized to push|update this protected ref/i;
 
 const NOT_READ: HostedStatus = { state: "pending", checks: [], report: "" };
 
@@ -229,7 +226,8 @@ export function createRuns(
     async declined(commit, error, signal) {
       const [run] = watchesOf(commit);
       const said = String(error.details?.remoteOutput || error.message);
-      if (run === undefined || OF_BRANCH.test(said)) return false;
+      // A refusal that concerns the branch or the account leaves the ticket queued.
+      if (run === undefined || hasWording("closedBranch", said)) return false;
       const why = oneLine(
         said.replace(/^.*(GH0\d\d|Review all repository rules).*\n(?=\s*\S)/gm, ""),
       );

@@ -1,5 +1,6 @@
 /** Turns the reports of a commit's jobs into a verdict. */
 import { Buffer } from "node:buffer";
+import { type HostKind, HOSTS } from "../../../git/hosts.ts";
 import { compileWildmatch } from "../../../git/paths/wildmatch.ts";
 import type { HostedStatus } from "../workspace/hosted.ts";
 import {
@@ -9,7 +10,7 @@ import {
   isNameOf,
   reportsOf,
 } from "./expected/runs.ts";
-import { type HostKind, type JobReport, LANDER_WORKFLOW, oneLine } from "./host.ts";
+import { type JobReport, LANDER_WORKFLOW, oneLine } from "./host.ts";
 
 const MAX_LINES = 20;
 const MAX_ALTERNATIVES = 256;
@@ -159,7 +160,7 @@ function verdictOfAll(
 }
 
 const meets = (kind: HostKind, check: string, name: string): boolean =>
-  name === check || kind === "gitea" && matchesGlob(check, name);
+  name === check || HOSTS[kind].checksArePatterns && matchesGlob(check, name);
 
 /** What may still bring another job for a check that has one already. */
 function outstanding(

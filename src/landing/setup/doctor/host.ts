@@ -1,11 +1,12 @@
 /** Compares `agentq.json` with the branch's rules on GitHub, GitLab or Gitea, and tests the token. */
 import { commandName } from "../../../advice/command.ts";
 import { isAgentqError } from "../../../errors.ts";
+import { HOSTS } from "../../../git/hosts.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { BranchConfig } from "../../settings/branch-config.ts";
 import { hasStatus } from "../../lander/hosts/api.ts";
 import { type Caller, connectHost, findHost } from "../../lander/hosts/connect.ts";
-import { type BranchRules, type Host, HOST_NAMES, oneLine } from "../../lander/hosts/host.ts";
+import { type BranchRules, type Host, oneLine } from "../../lander/hosts/host.ts";
 import { assertCanPublish } from "../../lander/hosts/publisher.ts";
 import { type Check, check, failed } from "./check.ts";
 import { pushRuleChecks } from "./push-rules.ts";
@@ -46,7 +47,7 @@ export async function hostChecks(caller: Caller, options: HostCheckOptions): Pro
 const listed = (names: readonly string[]): string => oneLine(names.join(", "));
 
 function directPushCheck({ kind }: Host, rules: BranchRules, branch: string): Check {
-  const name = HOST_NAMES[kind];
+  const name = HOSTS[kind].name;
   const { checks, canPush, needsApproval } = rules;
   const hint = `Add ${JSON.stringify({ host: kind, checks: [] })} to "verify" in agentq.json.`;
   if (checks.length > 0) {
@@ -65,7 +66,7 @@ const BYPASSES_REVIEW: [message: string, hint: string] = [
 ];
 
 function hostedCheck(host: Host, rules: BranchRules, { branch, config }: HostCheckOptions): Check {
-  const name = HOST_NAMES[host.kind];
+  const name = HOSTS[host.kind].name;
   const { checks } = config.hosted!;
   const required = [...new Set([...checks, ...rules.checks])];
   const copied = checks.filter((one) => rules.checks.includes(one));

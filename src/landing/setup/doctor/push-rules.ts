@@ -1,7 +1,8 @@
 /** Warns of the host's rules about commits that a ticket would pass unchecked. */
 import { isAgentqError } from "../../../errors.ts";
+import { HOSTS } from "../../../git/hosts.ts";
 import type { BranchConfig } from "../../settings/branch-config.ts";
-import { type Host, HOST_NAMES } from "../../lander/hosts/host.ts";
+import type { Host } from "../../lander/hosts/host.ts";
 import { type Check, check } from "./check.ts";
 
 /** Returns no check if the host has no such rules, or does not show them to this account. */
@@ -14,7 +15,7 @@ export async function pushRuleChecks(
     if (signal.aborted || !isAgentqError(error)) throw error;
   }) ?? [];
   if (rules.length === 0) return [];
-  const name = HOST_NAMES[host.kind];
+  const name = HOSTS[host.kind].name;
   const subject = `${name}'s push rules (${rules.join(", ")})`;
   if (method === "squash") {
     const message = `${subject} apply to each squashed commit, but not to a ticket's upload`;

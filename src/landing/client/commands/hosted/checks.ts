@@ -1,6 +1,7 @@
 /** Asks the host about its checks, for `try` and `show --log`. */
 import { commandName } from "../../../../advice/command.ts";
 import { isAgentqError } from "../../../../errors.ts";
+import { HOSTS } from "../../../../git/hosts.ts";
 import type { Oid } from "../../../../git/types.ts";
 import {
   type BranchConfig,
@@ -9,7 +10,7 @@ import {
   type HostedConfig,
 } from "../../../settings/branch-config.ts";
 import { connectHost } from "../../../lander/hosts/connect.ts";
-import { HOST_NAMES, oneLine } from "../../../lander/hosts/host.ts";
+import { oneLine } from "../../../lander/hosts/host.ts";
 import { jobLogs } from "../../../lander/hosts/logs.ts";
 import { readingTip } from "../../../lander/workspace/read-tip.ts";
 import type { Context } from "../../call/context.ts";
@@ -43,7 +44,7 @@ export async function checksNotRun(
   const named = [...checks, ...rules ? [] : ["whatever the branch's rules require"]];
   return {
     notRun: { host: hosted.host, checks },
-    warning: `These checks were not run, because they run on ${HOST_NAMES[hosted.host]} after ` +
+    warning: `These checks were not run, because they run on ${HOSTS[hosted.host].name} after ` +
       `${commandName("submit")}: ${named.join(", ") || "all of its CI"}`,
   };
 }
@@ -58,8 +59,7 @@ export async function hostedLog(
   const config = await configOfBranch(context, session);
   const host = await connectHost(context, session.queue.names.branchName, config.hosted?.host);
   const log = await jobLogs({ host, config }, commit, null, context.signal);
-  // GitLab finds a merged results pipeline only by its merge request.
   const pull = [...report.matchAll(/^Pull request: \S+\/(\d{1,15})$/gm)].at(-1)?.[1];
-  if (log !== null || host.kind !== "gitlab" || pull === undefined) return log;
+  if (log !== null || !HOSTS[host.kind].findsRunsByPull || pull === undefined) return log;
   return await jobLogs({ host, config }, commit, Number(pull), context.signal);
 }

@@ -1,6 +1,7 @@
 /** Comments on a labelled pull request when its ticket has a result, whichever lander decided it. */
 import { reportFor } from "../../../queue/chain/report-commands.ts";
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { HOSTS } from "../../../../git/hosts.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import { findResult } from "../../../queue/chain/early.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
@@ -89,8 +90,9 @@ export async function commentOnce(
   } catch (error) {
     signal.throwIfAborted();
     await ("ticket" in from ? records.write(claim, from.ticket) : records.remove(claim));
-    if (host.kind !== "gitea" || !isAgentqError(error, "forbidden")) throw error;
-    const hint = "To comment, the token needs the write:issue scope too.";
+    const { commentPermission } = HOSTS[host.kind];
+    if (commentPermission === undefined || !isAgentqError(error, "forbidden")) throw error;
+    const hint = `To comment, the token needs ${commentPermission} too.`;
     throw new AgentqError(error.code, error.message, { cause: error, hint });
   }
 }

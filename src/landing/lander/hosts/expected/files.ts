@@ -1,5 +1,6 @@
 /** Reads what a staged commit's files say about its CI. */
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { type HostKind, HOSTS } from "../../../../git/hosts.ts";
 import { parseCommit } from "../../../../git/objects/commit.ts";
 import { isFileMode, isTreeMode } from "../../../../git/objects/tree.ts";
 import type { ObjectReader, Oid } from "../../../../git/types.ts";
@@ -7,16 +8,9 @@ import { formatOf } from "../../../../git/objects/object-format.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
 import { decodeSavedText } from "../../../../platform/text.ts";
 import { type BranchConfig, readBranchConfig } from "../../../settings/branch-config.ts";
-import type { HostKind } from "../host.ts";
 import { parseWorkflow, type Workflow } from "./workflows.ts";
 import { pathText } from "../../../../merge/state.ts";
 
-/** A host reads only the first of its folders that exists. Gitea reads subfolders too. */
-const WORKFLOW_FOLDERS: Readonly<Record<HostKind, readonly string[]>> = {
-  github: [".github/workflows"],
-  gitea: [".forgejo/workflows", ".gitea/workflows", ".github/workflows"],
-  gitlab: [],
-};
 const MAX_WORKFLOW_BYTES = 512 * 1024;
 
 export interface CiFiles {
@@ -36,12 +30,13 @@ export interface CiFiles {
 export function readCiFiles(objects: ObjectReader, kind: HostKind, tip: Oid, commit: Oid): CiFiles {
   const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
   const [trees, tree] = [treePaths(objects), treeOf(commit)];
-  const folder = WORKFLOW_FOLDERS[kind].find((path) => isTreeMode(trees.at(tree, path).mode));
+  const { actions } = HOSTS[kind];
+  const folder = actions?.folders.find((path) => isTreeMode(trees.at(tree, path).mode));
   const entries = folder
     ? trees.differences(formatOf(tree).emptyTree, trees.at(tree, folder).oid)
     : [];
   const files = entries.map(({ path, right }) => ({ path, ...right })).filter(({ path, mode }) =>
-    isFileMode(mode) && /\.ya?ml$/.test(path) && (kind === "gitea" || !path.includes("/"))
+    isFileMode(mode) && /\.ya?ml$/.test(path) && (actions?.readsSubfolders || !path.includes("/"))
   );
   // A partial clone then fetches them in one request.
   const oids = files.map(({ oid }) => oid).filter((oid) => !objects.has(oid));
