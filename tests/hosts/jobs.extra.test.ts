@@ -4,6 +4,7 @@ import { hostChecks } from "../../src/landing/setup/doctor/host.ts";
 import { AgentqError } from "../../src/errors.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { TOKENS } from "../helpers/dummy-secrets.ts";
+import { WORKFLOW_TIMEOUT } from "../helpers/host-wordings.ts";
 import { openBench, signal } from "./bench.ts";
 import * as githubStates from "./fake-github-ci.ts";
 import { github } from "./fake-github.ts";
@@ -191,6 +192,7 @@ test("the host's objection waits or refuses", github, {}, async (staged) => {
   // GitHub gives its reason only when it refuses the push.
   assert.equal(await look(), "passed");
   assert.equal(await push("Cannot change this locked branch"), false);
+  assert.equal(await push(WORKFLOW_TIMEOUT), false);
   assert.equal(await push("Code scanning is waiting for results from CodeQL."), true);
   assert.equal((await hosted.checks.poll(signal))[0].state, "pending");
   assert.equal(await push("CodeQL has detected 1 security relevant alert."), true);

@@ -7,6 +7,7 @@ import { after, test } from "node:test";
 import { openOrigin } from "../../../src/git/transport/origin.ts";
 import { failureLine } from "../../../src/git/transport/protocol/server-failure.ts";
 import { tempDir } from "../../helpers/git.ts";
+import { GITALY_DOWN } from "../../helpers/host-wordings.ts";
 
 test("a host's own failure is told from a refusal and from a quotation", () => {
   const failures = [
@@ -17,7 +18,12 @@ test("a host's own failure is told from a refusal and from a quotation", () => {
     "error: Internal Server Error (no message for end users)",
     "Forgejo: Internal Server Error (no specific error)",
     "calling pre_receive endpoint: http post to gitlab api /pre_receive endpoint: Internal API unreachable",
+    // Source: https://github.com/microsoft/vscode/issues/182679
     "fatal error in commit_refs",
+    // Source of this label: gitlabhq/gitlab-shell, internal/sshd/session.go
+    `ERROR: ${GITALY_DOWN}`,
+    // The same error as gRPC prints it.
+    `rpc error: code = Unavailable desc = ${GITALY_DOWN}`,
   ];
   for (const line of failures) assert.equal(failureLine(`error:\nremote: ${line}\n`), line);
   const others = [
@@ -26,6 +32,7 @@ test("a host's own failure is told from a refusal and from a quotation", () => {
     "GitLab: You are not allowed to push code to protected branches on this project.",
     "error: bad subject: Internal Server Error",
     "app.log:3: error: Internal Server Error",
+    `app.log:4: ERROR: ${GITALY_DOWN}`,
   ];
   for (const line of others) assert.equal(failureLine(line), null);
 });
@@ -65,6 +72,7 @@ const SITUATIONS = [
   ],
   ["a host's failure is retried from the start", ["1", DOWN], ["ok"], 2],
   ["a lasting failure is no missing repository", ["*", DOWN], ["server-error"], 4],
+  ["an outage of Gitaly is retried", ["1", `remote: ERROR: ${GITALY_DOWN}`], ["ok"], 2],
 ];
 
 for (const [name, failure, results, connections] of SITUATIONS) {

@@ -10,6 +10,7 @@ import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
 import { createFakeOrigin, fakeCommit } from "../fake-origin.ts";
 import { createFakeWorkspace } from "../fake-workspace.ts";
 import { createWorld } from "../world.ts";
+import { WORKFLOW_TIMEOUT } from "../../helpers/host-wordings.ts";
 
 const MAIN = "refs/heads/main";
 const READ_ONLY = "GitLab: The repository is temporarily read-only. Please try again later.";
@@ -149,6 +150,9 @@ test("a refusal that may pass is told from a final one and from a quotation", ()
     refusal(
       "GitLab: Git push is not allowed because this GitLab instance is currently in (read-only) maintenance mode.",
     ),
+    new AgentqError("push-refused", "no", {
+      details: { refs: [{ ref: "refs/heads/main", reason: WORKFLOW_TIMEOUT }], remoteOutput: "" },
+    }),
     login(),
     login({ ofApi: false, wasAccepted: true }),
   ];
@@ -156,6 +160,7 @@ test("a refusal that may pass is told from a final one and from a quotation", ()
   const final = [
     refusal(PROTECTED),
     refusal("bad subject: Try again later"),
+    refusal(`notes.md:3: ${WORKFLOW_TIMEOUT}`),
     refusal('app.js:3: alert("Oops. Please try again later.")'),
     refusal("Sign your commits. Please try again."),
     login({ ofApi: true }),

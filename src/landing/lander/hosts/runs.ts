@@ -11,6 +11,7 @@ import { readStageRefs, type Rerun, rerunRef, type StageRef } from "./stage-refs
 import { isStagingPull, pullOf, stage, type Staged, stageInPlace, unstage } from "./staging.ts";
 import { moveRefs, pauseAfter, type Target } from "./target.ts";
 import { breaksHostRule } from "../../queue/chain/host-rules.ts";
+import { isRefusedForNow } from "../../queue/chain/passing-refusal.ts";
 
 /** How often the refs are read for runs that other processes started or cancelled. */
 const LIST_MS = 10_000;
@@ -226,8 +227,9 @@ export function createRuns(
     async declined(commit, error, signal) {
       const [run] = watchesOf(commit);
       const said = String(error.details?.remoteOutput || error.message);
-      // A refusal that concerns the branch or the account leaves the ticket queued.
-      if (run === undefined || hasWording("closedBranch", said)) return false;
+      // A refusal that concerns the time, the branch or the account leaves the ticket queued.
+      const isOfOtherCause: boolean = isRefusedForNow(error) || hasWording("closedBranch", said);
+      if (run === undefined || isOfOtherCause) return false;
       const why = oneLine(
         said.replace(/^.*(GH0\d\d|Review all repository rules).*\n(?=\s*\S)/gm, ""),
       );

@@ -3,7 +3,7 @@ import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { isRateLimit } from "../../../git/transport/protocol/rate-limit.ts";
 import { mayBeAcceptedLater } from "../../../git/transport/protocol/retrying-origin.ts";
 import {
-  classifyAnswer,
+  isDeclinedForNow,
   saysTryLater,
   TRY_LATER_HINT,
 } from "../../../git/transport/protocol/temporary.ts";
@@ -30,7 +30,7 @@ export function refusedPush(
   const output = outcome.remoteOutput.trim();
   const said = outcome.message.includes(output) ? "" : `\n${output}`;
   const message = `${url} refused a push to ${ref}: ${outcome.message}${said}`;
-  if (classifyAnswer({ output })?.kind === "later") {
+  if (isDeclinedForNow(outcome)) {
     return new AgentqError("backend-error", message, { hint: TRY_LATER_HINT, retryable: true });
   }
   if (kind !== "file" && mayBeAcceptedLater(outcome)) {
