@@ -7,3 +7,11 @@ export const WORKFLOW_TIMEOUT =
 /** Source: gitlabhq/gitlab-shell, internal/handler/exec.go */
 export const GITALY_DOWN =
   "The git server, Gitaly, is not available at this time. Please contact your administrator.";
+
+/** The reason for a ref. Source: https://github.com/DataChefHQ/aws-data-landing-zone/issues/29 */
+export const NO_WORKFLOW_SCOPE =
+  "refusing to allow a Personal Access Token to create or update workflow `.github/workflows/ci.yml` without `workflow` scope";
+
+/** A line of the output, below GH013. Source: https://github.com/dmf-mxl/mxl/pull/355 */
+export const NO_WORKFLOW_PERMISSION =
+  "- refusing to allow a GitHub App to create or update workflow `.github/workflows/ci.yml` without `workflows` permission";

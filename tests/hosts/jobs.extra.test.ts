@@ -4,7 +4,7 @@ import { hostChecks } from "../../src/landing/setup/doctor/host.ts";
 import { AgentqError } from "../../src/errors.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { TOKENS } from "../helpers/dummy-secrets.ts";
-import { WORKFLOW_TIMEOUT } from "../helpers/host-wordings.ts";
+import { NO_WORKFLOW_PERMISSION, WORKFLOW_TIMEOUT } from "../helpers/host-wordings.ts";
 import { openBench, signal } from "./bench.ts";
 import * as githubStates from "./fake-github-ci.ts";
 import { github } from "./fake-github.ts";
@@ -181,7 +181,7 @@ test("the host's objection waits or refuses", github, {}, async (staged) => {
   const push = (remoteOutput) =>
     hosted.declined(
       commit,
-      new AgentqError("push-refused", "", { details: { remoteOutput } }),
+      new AgentqError("push-refused", remoteOutput, { details: { remoteOutput } }),
       signal,
     );
   report("ci", "success");
@@ -193,6 +193,7 @@ test("the host's objection waits or refuses", github, {}, async (staged) => {
   assert.equal(await look(), "passed");
   assert.equal(await push("Cannot change this locked branch"), false);
   assert.equal(await push(WORKFLOW_TIMEOUT), false);
+  assert.equal(await push(NO_WORKFLOW_PERMISSION), false);
   assert.equal(await push("Code scanning is waiting for results from CodeQL."), true);
   assert.equal((await hosted.checks.poll(signal))[0].state, "pending");
   assert.equal(await push("CodeQL has detected 1 security relevant alert."), true);

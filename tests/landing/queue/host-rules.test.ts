@@ -3,11 +3,15 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { unmetRule } from "../../../src/landing/queue/chain/host-rules.ts";
 import { queueNames } from "../../../src/landing/queue/chain/names.ts";
+import { pushRefused } from "../../../src/landing/queue/chain/push.ts";
+import * as said from "../../helpers/host-wordings.ts";
 
 const names = queueNames("refs/heads/agentq", "main");
+// Source: https://github.com/yshavit/mdq/pull/255, which also has the rule about pull requests.
 const violation = (ref, rule) =>
   `error: GH013: Repository rule violations found for ${ref}.\n\n- ${rule} \n`;
 const LIMIT = "Pushes can not update more than 2 branches or tags.";
+// Source: https://github.com/vercel/sandbox/pull/169
 const SIGNED = "Commits must have verified signatures.";
 
 test("a rule is named only if no ticket and no setting can meet it", () => {
@@ -22,4 +26,19 @@ test("a rule is named only if no ticket and no setting can meet it", () => {
       [violation(names.branch, SIGNED), 3, /^none/],
     ]
   ) assert.match(unmetRule(names, output, width) ?? "none", expected);
+});
+
+/** The error for a ticket's push. Source of the usual reason: https://github.com/dmf-mxl/mxl/pull/355 */
+function refusedTicket(remoteOutput, reason = "push declined due to repository rule violations") {
+  const refs = [{ ref: names.queue, reason }];
+  return pushRefused({ names }, { status: "refused", message: reason, remoteOutput, refs });
+}
+
+test("the hint names the permission that a change to a workflow needs", () => {
+  const output = violation(names.queue, said.NO_WORKFLOW_PERMISSION.slice(2));
+  for (const { hint } of [refusedTicket(output), refusedTicket("", said.NO_WORKFLOW_SCOPE)]) {
+    assert.match(hint, /needs a token with write access to Workflows/);
+  }
+  assert.doesNotMatch(refusedTicket(`notes.md:3: ${said.NO_WORKFLOW_SCOPE}`).hint, /Workflows/);
+  assert.match(refusedTicket("", said.WORKFLOW_TIMEOUT).hint, /this is temporary/);
 });

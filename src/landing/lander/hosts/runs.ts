@@ -10,7 +10,7 @@ import { createJudge, type Judgement, type Subject } from "./judge.ts";
 import { readStageRefs, type Rerun, rerunRef, type StageRef } from "./stage-refs.ts";
 import { isStagingPull, pullOf, stage, type Staged, stageInPlace, unstage } from "./staging.ts";
 import { moveRefs, pauseAfter, type Target } from "./target.ts";
-import { breaksHostRule } from "../../queue/chain/host-rules.ts";
+import { breaksHostRule, lacksWorkflowPermission } from "../../queue/chain/host-rules.ts";
 import { isRefusedForNow } from "../../queue/chain/passing-refusal.ts";
 
 /** How often the refs are read for runs that other processes started or cancelled. */
@@ -228,7 +228,8 @@ export function createRuns(
       const [run] = watchesOf(commit);
       const said = String(error.details?.remoteOutput || error.message);
       // A refusal that concerns the time, the branch or the account leaves the ticket queued.
-      const isOfOtherCause: boolean = isRefusedForNow(error) || hasWording("closedBranch", said);
+      const isOfOtherCause: boolean = lacksWorkflowPermission(error.message) ||
+        hasWording("closedBranch", said) || isRefusedForNow(error);
       if (run === undefined || isOfOtherCause) return false;
       const why = oneLine(
         said.replace(/^.*(GH0\d\d|Review all repository rules).*\n(?=\s*\S)/gm, ""),

@@ -18,7 +18,7 @@ const hasPullRequest = ({ message }: TicketEntry): boolean => message.agentq?.pr
 
 /** Publishes the decided front of the train. Null if there is none, or if another process goes first. */
 export function publishFront(view: View, work: Work): Action[] | null {
-  const lines = linesToOffer(view, work.train);
+  const lines = linesToOffer(view, work);
   const [line] = lines;
   if (line === undefined || work.machine.cannotPublish) return null;
   const aside = line.at(-1)!.state !== "passed" && setAside(view, line);
