@@ -15,3 +15,19 @@ export const NO_WORKFLOW_SCOPE =
 /** A line of the output, below GH013. Source: https://github.com/dmf-mxl/mxl/pull/355 */
 export const NO_WORKFLOW_PERMISSION =
   "- refusing to allow a GitHub App to create or update workflow `.github/workflows/ci.yml` without `workflows` permission";
+
+/** Source: renovatebot/renovate, lib/util/git/errors.spec.ts */
+export const restrictedPath = (ref: string, path: string): string =>
+  `error: GH013: Repository rule violations found for ${ref}.
+
+- GITHUB PUSH PROTECTION
+    Resolve the following violations before pushing again
+
+    - File path is restricted
+      Found 1 violation:
+
+      ${path}
+`;
+
+/** It stands under the same heading. Source: https://github.com/palxiao/poster-design/issues/140 */
+export const FOUND_SECRET = "    - Push cannot contain secrets\n";

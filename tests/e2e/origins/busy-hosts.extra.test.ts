@@ -1,9 +1,11 @@
 /** A host with lagging replicas or rules of its own, and the settings that `init` writes. */
 import assert from "node:assert/strict";
-import { dirname } from "node:path";
+import { rmSync } from "node:fs";
+import { dirname, join } from "node:path";
 import { after } from "node:test";
 import { serveGit } from "../../git/transport-http/server.ts";
 import { git } from "../../helpers/git.ts";
+import { restrictedPath } from "../../helpers/host-wordings.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { allRefs, chainRef, makeOrigin, refOf, setHook, tipOf } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -128,4 +130,22 @@ scenario("a rejection of uploaded content names purge, and the hints remove it",
     await runJson(ada, step.split(" ").slice(1));
   }
   assert.ok(!isUploaded());
+});
+
+scenario("the hint after a push rule lands the rest of the change", async () => {
+  const { origin, ada } = await served();
+  setHook(
+    origin,
+    "pre-receive",
+    `git log --format= --name-only $(cut -d' ' -f2) --not --all | grep -q dns.tf || exit 0
+    echo "${restrictedPath("refs/weave/main/queue", "dns.tf")}"; exit 1`,
+  );
+  agentCommit(ada, { "dns.tf": "ttl = 60\n", a: "text\n" }, "Add a");
+  const { hint } = (await runJson(ada, ["submit"], 2)).error;
+  assert.match(hint, /^A push rule/);
+  rmSync(join(ada.dir, "dns.tf"));
+  for (const step of /run: (.*)/.exec(hint)[1].split(" && ")) {
+    await runJson(ada, step.split(" ").slice(1));
+  }
+  assert.deepEqual([hasFile(origin, "a"), hasFile(origin, "dns.tf")], [true, false]);
 });

@@ -1,6 +1,7 @@
 /** Which of a host's messages name a rule that the queue cannot meet. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { isContentRefusal } from "../../../src/landing/queue/chain/content-refusal.ts";
 import { unmetRule } from "../../../src/landing/queue/chain/host-rules.ts";
 import { queueNames } from "../../../src/landing/queue/chain/names.ts";
 import { pushRefused } from "../../../src/landing/queue/chain/push.ts";
@@ -41,4 +42,12 @@ test("the hint names the permission that a change to a workflow needs", () => {
   }
   assert.doesNotMatch(refusedTicket(`notes.md:3: ${said.NO_WORKFLOW_SCOPE}`).hint, /Workflows/);
   assert.match(refusedTicket("", said.WORKFLOW_TIMEOUT).hint, /this is temporary/);
+});
+
+test("a push rule is called a secret only if the host has found one too", () => {
+  const restricted = said.restrictedPath(names.queue, "secrets.tf");
+  assert.match(refusedTicket(restricted).hint, /^A push rule/);
+  assert.doesNotMatch(refusedTicket(restricted).hint, /secret|namespace/);
+  assert.ok(isContentRefusal(refusedTicket(restricted)));
+  assert.match(refusedTicket(restricted + said.FOUND_SECRET).hint, /found a secret/);
 });
