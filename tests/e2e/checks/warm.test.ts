@@ -89,7 +89,8 @@ scenario("a failed or killed warm-up leaves nothing trusted", async () => {
   assert.notEqual((await start(agent, ["warm"]).done).status, 0);
   during("");
   assert.deepEqual(missesOf(await submit(agent)), ["the last run in its checkout did not finish"]);
-  assert.equal(installs(), 4);
+  // The trial has retried its failure.
+  assert.equal(installs(), 5);
 });
 
 scenario("it says if the next run would install all the same", async () => {
