@@ -32,6 +32,9 @@ const FAULTS: readonly Fault[] = [
   IO_ERROR,
 ];
 
+/** SQLITE_NOMEM and SQLITE_TOOBIG. A runtime that fails to copy a value reports the first without a code. */
+const TOO_LARGE = /^out of memory|^string or blob too big/i;
+
 const CAN_NOT_OPEN = { code: 14, words: /unable to open database/ };
 
 /**
@@ -40,6 +43,13 @@ const CAN_NOT_OPEN = { code: 14, words: /unable to open database/ };
  */
 export function sqliteFault(error: unknown, label: string, path?: string): unknown {
   if (!(error instanceof Error)) return error;
+  if (TOO_LARGE.test(error.message) && !(error instanceof AgentqError)) {
+    return new AgentqError("limit-exceeded", `${label}: ${error.message}`, {
+      cause: error,
+      hint: "Give the command more memory, or keep the data in a file and enqueue its path.",
+      details: { backend: label },
+    });
+  }
   const { code, errcode } = error as { code?: unknown; errcode?: unknown };
   if (code !== "ERR_SQLITE_ERROR" && typeof errcode !== "number") return error;
   const primary = typeof errcode === "number" ? errcode & 0xff : -1;
