@@ -10,7 +10,7 @@ test("stats counts the tasks that paths would spare a slow check, and advises a 
     await ada(`printf '\\t@sleep 5\\n' >> Makefile; save Slow; git push -q
       save Guide guide.md; agentq submit --no-wait; save Mixed more.md data; agentq submit`);
     const text = await ben(`${container("new", `${server.url}/origin.git`)}; agentq stats`);
-    assert.match(text, /^1 of the last 2 tasks changed only docs.*\n.*"paths" of every check/m);
+    assert.match(text, /^1 of the last 2 tasks changed only docs.*\n.*"unchecked" in agentq.json/m);
     await ada(`agentq start; sed -i 's|"make test"|&, "paths": ["**", "!*.md"]|' agentq.json
       save Paths; git push -q origin HEAD:main`);
     const stats = await ada.json("stats");

@@ -104,12 +104,31 @@ export async function configWarnings(
     }
   }
   // A candidate's own file replaces the branch's, so a submit that removes a key is not warned about it.
-  const { unknown = [], warnings = [] } = proposed || current || {};
-  return unknown.length === 0 ? [...warnings] : [
+  const { unknown = [], warnings: always = [] } = proposed || current || {};
+  const warnings = [...always, ...await warningsOfChange(objects, candidate, current, proposed)];
+  return unknown.length === 0 ? warnings : [
     ...warnings,
     `agentq.json has unknown keys, which are ignored: ${listed(unknown)}. ` +
     "Run agentq schema agentq.json to see the settings.",
   ];
+}
+
+/** The lander finds the same, but only the result would show that, and a result may come after the landing. */
+async function warningsOfChange(
+  objects: ObjectReader,
+  candidate: Oid,
+  current: BranchConfig | "" | null,
+  proposed: BranchConfig | null,
+): Promise<string[]> {
+  if (!current || proposed === null || current === proposed) return [];
+  const { changedShortcutWarnings } = await import("../../../settings/shortcut-warnings.ts");
+  try {
+    const { tree } = parseCommit(objects.read(candidate).data, candidate);
+    return changedShortcutWarnings(objects, tree, current, proposed);
+  } catch (error) {
+    if (!isAgentqError(error)) throw error;
+    return [];
+  }
 }
 
 /** False if the file exists or cannot be created. */
