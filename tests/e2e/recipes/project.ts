@@ -20,6 +20,9 @@ export const blocksOf = (recipe, language = "sh") =>
   [...pageOf(recipe).matchAll(/^```(\w+)\n([^]*?)\n```$/gm)]
     .filter((match) => match[1] === language).map((match) => match[2]);
 
+/** The settings that a page prints for `agentq.json`. */
+export const settingsOf = (recipe) => JSON.parse(`{${blocksOf(recipe, "json")[0]}}`);
+
 /** Someone with a home and a clone. Calling it runs a script there, demands its exit code, and returns its stdout. */
 function userOf(origin, name) {
   const home = tempDir();
@@ -77,4 +80,11 @@ export function makeProject({ settings = {}, files = {} } = {}) {
   git(root, "clone", "-q", "--bare", "seed", "origin.git");
   const origin = join(root, "origin.git");
   return { origin, ada: userOf(origin, "ada"), bot: userOf(origin, "bot") };
+}
+
+/** Calls the stop hook as an agent program does, and returns its answer. */
+export async function stop(user, { session = "one", cwd = user.dir, seconds = 60, tasks } = {}) {
+  const event = JSON.stringify({ session_id: session, cwd, background_tasks: tasks });
+  const output = await user(`cd /; echo '${event}' | STOP_HOOK_SECONDS=${seconds} stop-hook.sh`);
+  return output ? JSON.parse(output) : {};
 }

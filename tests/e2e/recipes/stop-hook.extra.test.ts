@@ -2,13 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { scenario } from "../harness/scenario.ts";
-import { makeProject } from "./project.ts";
-
-async function stop(user, { session = "one", cwd = user.dir, seconds = 60 } = {}) {
-  const event = JSON.stringify({ session_id: session, cwd });
-  const output = await user(`cd /; echo '${event}' | STOP_HOOK_SECONDS=${seconds} stop-hook.sh`);
-  return output ? JSON.parse(output) : {};
-}
+import { makeProject, stop } from "./project.ts";
 
 const assertWarns = (answer) => assert.deepEqual(Object.keys(answer), ["systemMessage"]);
 
@@ -48,4 +42,13 @@ scenario("nothing that the hook lacks traps the agent", async () => {
   assertWarns(await stop(ada));
   await ada("rm ~/bin/agentq");
   assertWarns(await stop(ada));
+});
+
+scenario("the hook looks past a nested repository, and waits only for a subagent", async () => {
+  const { ada } = makeProject();
+  await ada("touch broken; agentq submit -m Build --no-wait; git init -q vendor/lib");
+  assert.match((await stop(ada, { cwd: `${ada.dir}/vendor/lib` })).reason, /The build is broken/);
+  const tasks = [{ type: "shell", status: "running" }, { type: "subagent", status: "completed" }];
+  assert.equal((await stop(ada, { tasks })).decision, "block");
+  assert.deepEqual(await stop(ada, { tasks: [{ type: "subagent", status: "running" }] }), {});
 });
