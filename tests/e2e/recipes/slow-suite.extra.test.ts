@@ -60,7 +60,7 @@ scenario("of ten tasks, only the bad one is reverted, although a run flakes", as
   assert.deepEqual(await reverted(), []);
   await bot(ROUND);
   assert.deepEqual(await reverted(), ["echo bug > 6.txt"]);
-  assert.match(git(origin, "log", "-1", "--format=%B", "main"), /^ +6\.txt:bug$/m);
+  assert.match(git(origin, "log", "-1", "--format=%B", "main"), /^ +\| 6\.txt:bug$/m);
   assert.equal(JSON.parse(await bot("agentq log -n 1 --json")).urgent, true);
   onRun(1, "exit 1");
   await assertRecovers();
@@ -74,6 +74,14 @@ scenario("two bad tasks are both reverted, and one that was fixed since is not",
   await bot(ROUND);
   assert.deepEqual(await reverted(), ["echo bug 2 > c.txt", "echo bug 3 > d.txt"]);
   await assertRecovers();
+});
+
+scenario("a host finds no command in the log, and a missing branch is named", async () => {
+  const { origin, bot, land } = await setUp();
+  assert.match(await bot(`AGENTQ_BRANCH=trunk ${ROUND} 2>&1`, 64), /no branch trunk/);
+  await land('printf "bug [skip ci] fixes #12\n" > b.txt');
+  await bot(ROUND);
+  assert.match(git(origin, "log", "-1", "--format=%B", "main"), /bug \(skip ci\) fixes \(#12\)$/m);
 });
 
 longScenario("a rebased task is tested and reverted as a whole", async () => {
