@@ -3,35 +3,11 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { git, write } from "../../helpers/git.ts";
-import { scenario, until } from "../harness/scenario.ts";
-import { blocksOf, makeProject } from "./project.ts";
+import { scenario } from "../harness/scenario.ts";
+import { makeProject, settingsOf } from "./project.ts";
+import { APPROVE, reject, withLoop } from "./reviewer.ts";
 
-const [LOOP] = blocksOf("review");
-const settings = JSON.parse(`{${blocksOf("review", "json")[0]}}`);
-const APPROVE = `echo '{"verdict": "approve"}'`;
-const reject = (findings) => `printf %s '${JSON.stringify({ verdict: "reject", findings })}'`;
-
-/** Runs the loop during `body`. The Nth review of a title runs the Nth of its scripts, and keeps its input in `~/TITLE.N`. */
-async function withLoop(bot, answers, body) {
-  for (const [title, scripts] of Object.entries(answers)) {
-    scripts.forEach((script, index) => write(bot.home, `${title}.${index + 1}.sh`, script));
-  }
-  bot.install(
-    "claude",
-    `cd; cat > input; title=$(jq -r .title input); echo >> $title.count
-    name=$title.$(wc -l < $title.count); mv input $name; exec sh $name.sh`,
-  );
-  const loop = bot.start(`export REVIEW_POLL_SECONDS=1; exec ${LOOP}`);
-  try {
-    await body((pattern) => until(String(pattern), () => pattern.test(loop.output.text)));
-  } catch (error) {
-    console.error(loop.output.text);
-    throw error;
-  } finally {
-    loop.child.kill();
-    await loop.done;
-  }
-}
+const settings = settingsOf("review");
 
 scenario("an approved change lands, and findings reach the author", async () => {
   const { origin, ada, bot } = makeProject({ settings });
@@ -42,7 +18,10 @@ scenario("an approved change lands, and findings reach the author", async () => 
   await withLoop(bot, answers, async () => {
     await ada("agentq wait --wait-timeout 60; echo 1 > b; agentq submit -m Bad || test $? = 1");
     const { results } = JSON.parse(await ada("agentq wait --wait-timeout 60 --json", 1));
-    assert.equal(results[0].decision.reason, `--keep the column ${"é".repeat(241)}`);
+    assert.equal(
+      results[0].decision.reason,
+      `Changes requested: --keep the column ${"é".repeat(231)}`,
+    );
   });
   assert.deepEqual((await ada.tasks()).map(({ state }) => state), ["landed", "cancelled"]);
   assert.match(git(origin, "log", "-1", "main"), /Agentq-Approved-By: bot/);

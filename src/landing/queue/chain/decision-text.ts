@@ -1,6 +1,12 @@
 /** Words the decisions on refused tickets. */
 import type { Closing, Decision } from "./decisions.ts";
 
+/** A reviewer begins its reason with these words to ask for a repair. Any other reason ends the task. */
+const CHANGES_REQUESTED = "Changes requested:";
+
+export const requestsChanges = (decision: Decision): boolean =>
+  decision.kind !== "approved" && decision.reason?.startsWith(CHANGES_REQUESTED) === true;
+
 /** A sentence such as `Ann declined ticket 4: not before the release`. */
 export function describeClosing({ ticket, kind, by, reason }: Closing): string {
   const verb = kind === "declined" ? "declined" : "gave up";

@@ -70,7 +70,7 @@ export async function currentTasks(
 
 export function summarizeTask(task: Task): TaskSummary {
   const { name, title, branch } = task;
-  const { ticket, reason, closed = null } = lastTicket(task);
+  const { ticket, reason, closed = null, needsChanges } = lastTicket(task);
   const summary = {
     name,
     number: shownNumber(task),
@@ -85,5 +85,6 @@ export function summarizeTask(task: Task): TaskSummary {
   if (isCalledOff(task)) {
     return { ...summary, state: "cancelled", reason: closed };
   }
+  if (needsChanges) return { ...summary, reason: closed };
   return { ...summary, reason: closed || reason === REASONS.cancelled ? WITHDRAWAL : reason };
 }

@@ -1,7 +1,7 @@
 /** `start`: begins a task that is independent of the worktree's earlier ones. */
 import * as z from "zod/mini";
 import type { Call } from "../../call/options.ts";
-import { labelOf, submissionMark } from "../../../clone/tasks/naming.ts";
+import { describeTask, labelOf, submissionMark } from "../../../clone/tasks/naming.ts";
 import { taskState } from "../../../clone/tasks/task.ts";
 import { acknowledgeCancelled } from "./cancelled.ts";
 import { offerToCarry } from "./carry.ts";
@@ -22,13 +22,15 @@ export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
     await endRepairs(context);
     const notes = { ...worktree.notes, beforeStart: ownTasks(context).map(submissionMark) };
     await moveTo({ ...worktree, notes }, { head: tip, branch, tip, label: branch, keep });
-    await acknowledgeCancelled(context);
+    const givenUp = await acknowledgeCancelled(context);
     const hint = [
-      `When it is ready, run ${nextSubmit("MSG")}`,
+      ...givenUp.map((task) => `Gave up ${describeTask(task)}, which somebody had cancelled.`),
+      `When ${givenUp.length > 0 ? "the new task" : "it"} is ready, run ${nextSubmit("MSG")}`,
       ...offerToCarry(context, keep),
       ...absentTasks(context, branch),
     ];
-    return { outcome: "started", branch, hint: hint.join("\n") };
+    const abandoned = givenUp.map(({ name }) => name);
+    return { outcome: "started", branch, abandoned, hint: hint.join("\n") };
   });
 }
 

@@ -1,19 +1,23 @@
 /** Tells an agent what a person has decided about its refused ticket, or has yet to decide. */
 import { spell } from "../../../../advice/spell.ts";
+import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { describeClosing } from "../../../queue/chain/decision-text.ts";
+import { wordsFor } from "../../../clone/tasks/naming.ts";
+import { describeClosing, requestsChanges } from "../../../queue/chain/decision-text.ts";
 import { decisionOn, isClosing } from "../../../queue/chain/decisions.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { taskOrTicketName } from "../../../queue/chain/task-names.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
+import { recordOf } from "./step.ts";
 
-/** In both cases the advice to repair the task is replaced. */
+/** Replaces the advice that the refusal alone would get. */
 export async function withDecision(
+  context: Context,
   { queue, snapshot }: LandingSession,
   document: ResultDocument,
-  signal: AbortSignal,
 ): Promise<ResultDocument> {
+  const { signal } = context;
   const { ticket, candidate, outcome, reason, report } = document;
   if (outcome !== "refused" || ticket === null) return document;
   // The reason for cancelling a waiting ticket is recorded after the cancellation.
@@ -23,8 +27,22 @@ export async function withDecision(
   const decision = await decisionOn(queue, snapshot, { ticket, candidate }, signal);
   const command = spell("start");
   const { giveUp: _, ...rest } = document;
+  if (decision && isClosing(decision) && requestsChanges(decision)) {
+    const task = recordOf(context, queue, document);
+    const reopen = task
+      ? spell("reopen", { branch: null }, ...wordsFor(task))
+      : spell("reopen", document.number ?? ticket);
+    return {
+      ...document,
+      reason: reason === REASONS.cancelled ? reason : decision.kind,
+      decision,
+      report: `${describeClosing(decision)}\nTo make those changes, run ${reopen}`,
+      command: reopen,
+    };
+  }
   if (decision && isClosing(decision)) {
-    const text = `${describeClosing(decision)}\nTo begin other work without it, run ${command}`;
+    const advice = `To begin other work, and give this task up, run ${command}`;
+    const text = `${describeClosing(decision)}\n${advice}`;
     const ended = reason === REASONS.cancelled ? document : { ...rest, reason: decision.kind };
     return { ...ended, decision, report: text, command };
   }

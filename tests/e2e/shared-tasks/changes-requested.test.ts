@@ -1,0 +1,53 @@
+/** A decline whose reason requests changes leads to a repair. Any other ends the task. */
+import assert from "node:assert/strict";
+import { scenario } from "../harness/scenario.ts";
+import { withWorld } from "../submit/world.ts";
+import { hintAfter, SUBMIT } from "./steps.ts";
+
+const story = (name, body) => scenario(name, () => withWorld(body));
+const REVIEW = `sed -i 's|{|{"review": ["/db"],|;T;:a;n;ba' agentq.json
+  git commit -qam Review; git push -q`;
+const requestChanges = (task) => `agentq cancel ${task} --reason "Changes requested: Add an index"`;
+
+story("findings outlast start, and the repair brings the stack", async ({ ada, ben, titles }) => {
+  await ada(`${REVIEW}; save One db; agentq submit`, 1);
+  await ada("save Two two; agentq submit --after 0", 1);
+  await ben(requestChanges(0));
+  const text = await ada("agentq wait", 1);
+  assert.match(text, /Add an index/);
+  assert.equal(hintAfter("To make those changes", text), "agentq reopen 0");
+  assert.deepEqual((await ada.json("start")).abandoned, []);
+  await ada("agentq reopen 0; agentq reopen --abort; agentq wait --all", 1);
+  assert.equal((await ada.json("wait 1")).command, "agentq reopen 0");
+  const { command } = await ada.json("wait");
+  assert.equal(command, "agentq reopen 0");
+
+  await ada(`${command}; echo index >> db; agentq submit`, 1);
+  await ben(`agentq approve ${(await ben.json("status 0")).ticket} --yes`);
+  await ada("agentq wait");
+  assert.deepEqual(titles().slice(-2), ["One", "Two"]);
+});
+
+story(
+  "a waiting task can be sent back, and repaired under its key",
+  async ({ ada, ben, titles }) => {
+    await ada(`save One one; ${SUBMIT} --key job`);
+    await ben(requestChanges(0));
+    assert.equal((await ada.json("wait")).command, "agentq reopen 0");
+    await ada("echo more >> one; agentq submit -m One --key job; agentq wait");
+    assert.deepEqual(titles(), ["One"]);
+  },
+);
+
+story("after a plain decline, start says that it gives the task up", async ({ ada, ben }) => {
+  await ada(`${REVIEW}; save One db; agentq submit`, 1);
+  await ben("agentq cancel 0 --reason 'Keep the column'");
+  const start = hintAfter("give this task up", await ada("agentq wait", 1));
+  assert.equal((await ada.json("reopen 0")).error.code, "task-cancelled");
+  await ada("save Two two");
+  const { include } = (await ada.json("submit")).error.details;
+  await ada(`${include}; agentq reopen --abort`);
+  assert.match(await ada("agentq wait", 1), /must not land/);
+  assert.match(await ada(start), /Gave up task 0 "One"/);
+  await ada("agentq wait --leave-unsubmitted");
+});
