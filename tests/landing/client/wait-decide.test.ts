@@ -200,6 +200,10 @@ const TABLE = {
   ],
 
   // The end.
+  "a landing may have been reverted": [
+    { tasks: [LANDED], collected: ["t1"], hasUnreadReverts: true },
+    "find-reverts",
+  ],
   "all tasks have landed": [{ tasks: [LANDED], collected: ["t1"] }, "inspect-worktree"],
   "another process has just added a task": [{ hasOpenTask: true }, "watch"],
   "the worktree is clean": [{ verdict: { outcome: "done" } }, "report-done"],

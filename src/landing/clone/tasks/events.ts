@@ -49,6 +49,25 @@ export async function markSeen(store: TaskStore, task: Task): Promise<void> {
   if (last.reason !== null && !last.seen) await updateTicket(store, task, last, { seen: true });
 }
 
+/**
+ * Notes how far the queue was searched for reverts, or which revert of the task's landing was noticed.
+ * @param isNews the agent has yet to be shown that revert
+ */
+export async function noteRevertWatch(
+  store: TaskStore,
+  { name }: Task,
+  watch: NonNullable<Attempt["revertWatch"]>,
+  { isNews = false } = {},
+): Promise<void> {
+  await store.update(name, (task) => {
+    const last = lastTicket(task);
+    // Another process may have reported it meanwhile.
+    const seen = isNews && last.revertWatch?.known !== watch.known ? false : last.seen;
+    const changed = { ...last, seen, revertWatch: { ...last.revertWatch, ...watch } };
+    return { ...task, tickets: task.tickets.map((one) => isSame(one, last) ? changed : one) };
+  });
+}
+
 export async function updateTicket(
   store: TaskStore,
   { name }: Task,

@@ -18,6 +18,7 @@ export const taskSummary = z.object({
     "cancelled",
     "given-up",
     "landed",
+    "reverted",
   ]),
   ticket: z.nullable(count),
   reason: z.nullable(z.string()),
@@ -50,7 +51,7 @@ const worktreeSummary = z.object({
   /** The subjects of the newest 100 unlanded commits that no open task has. */
   unsubmitted: z.array(z.string()),
   drafts: z.array(z.string()),
-  /** Its open tasks. A finished worktree has its last landed one instead. */
+  /** Its open tasks, and the reverted ones that `wait` has yet to report. A finished worktree has its last landed one instead. */
   tasks: z.array(taskSummary),
   /** For a finished worktree that has landed work, and that git can remove: the command that does so. */
   remove: z.optional(z.string()),

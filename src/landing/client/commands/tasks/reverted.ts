@@ -1,0 +1,134 @@
+/**
+ * Finds the reverts of a worktree's landed tasks that its agent has yet to learn of. Only those that the queue has
+ * recorded count. Each search goes on where the last `wait` has stopped, so it reads only the new tickets.
+ */
+import { isAgentqError } from "../../../../errors.ts";
+import { taskQueueOf } from "../../../clone/tasks/events.ts";
+import type { SharedTask } from "../../../clone/tasks/ledger/derive.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
+import { firstUnreadTicket, isWatched } from "../../../clone/tasks/revert-watch.ts";
+import { findTasks, isInQueue, lastTicket, type Task } from "../../../clone/tasks/task.ts";
+import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { nullIfGap } from "../../../queue/chain/messages.ts";
+import { CHECKPOINT_EVERY } from "../../../queue/chain/names.ts";
+import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
+import type { TaskSummary } from "../../../reports/worktrees/schemas.ts";
+import { type Queues, summarizeTask } from "../../../reports/worktrees/tasks.ts";
+import type { Context } from "../../call/context.ts";
+import { stateOrNull } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+
+export interface Reverted {
+  readonly task: Task;
+  readonly revert: SharedTask;
+}
+
+/** @param tasks the watched tasks of one worktree in this queue */
+export async function unreportedReverts(
+  context: Context,
+  view: QueueView,
+  tasks: readonly Task[],
+): Promise<Reverted[]> {
+  const unread = firstUnreadTicket(tasks) ?? view.snapshot.next;
+  const startOf = (task: Task): number =>
+    lastTicket(task).seen ? unread : lastTicket(task).ticket! + 1;
+  if (!await mayHaveReverts(context, view, Math.min(...tasks.map(startOf)))) return [];
+  const inQueue = tasksOf(context).list().filter((task) =>
+    !task.imported && isInQueue(task, taskQueueOf(view.queue))
+  );
+  return (await revertsInEffect(context, view, tasks)).filter(({ task, revert }) => {
+    const { seen, revertWatch } = lastTicket(task);
+    const isKnown = seen && revertWatch?.known === revert.last.ticket;
+    const isOwn = findTasks(inQueue, revert.number).length > 0;
+    return revert.last.ticket >= startOf(task) && !isKnown && !isOwn;
+  });
+}
+
+/** False if no ticket from this number on belongs to a revert. */
+async function mayHaveReverts(
+  { signal }: Context,
+  { queue, snapshot }: QueueView,
+  from: number,
+): Promise<boolean> {
+  const count = numberOf(snapshot.queue) + 1 - from;
+  if (count <= 0) return false;
+  // The ledger can skip a long range.
+  if (count > CHECKPOINT_EVERY) return true;
+  const isRevert = (entry: TicketEntry | null): boolean =>
+    entry?.message.agentq?.reverts !== undefined;
+  const entries = await ticketsFrom(queue, snapshot, from, count, signal).catch(nullIfGap);
+  if (entries === null || entries.some(isRevert)) return true;
+  // A task's later tickets need not repeat what it reverts.
+  const earlier = entries.flatMap(({ message }) => message.agentq?.follows?.first ?? [])
+    .filter((first) => first < from)
+    .map((first) => queue.chains.find("queue", snapshot.queue!, first, signal).catch(nullIfGap));
+  return (await Promise.all(earlier)).some(isRevert);
+}
+
+/** Those of the watched tasks that are reverted, and whose work has not come back since. */
+export async function revertsInEffect(
+  context: Context,
+  view: QueueView,
+  tasks: readonly Task[],
+): Promise<Reverted[]> {
+  const { snapshot } = view;
+  const tickets = tasks.map((task) => lastTicket(task).ticket!)
+    .filter((ticket) => ticket < numberOf(snapshot.queue));
+  if (tickets.length === 0) return [];
+  const { readSince } = await import("../../../clone/tasks/ledger/recall.ts");
+  const { revertInEffect } = await import("../../../clone/tasks/ledger/document.ts");
+  const { signal } = context;
+  const ledger = await readSince(view, tickets, { state: stateOrNull(context), signal });
+  const found: Reverted[] = [];
+  for (const task of tasks) {
+    const { ticket, landed } = lastTicket(task);
+    const shared = ledger.taskOf(ticket!);
+    const revert = shared && shared.last.landed === landed && revertInEffect(ledger, shared);
+    if (revert && await isStillUndone(context, view, ticket!)) found.push({ task, revert });
+  }
+  return found;
+}
+
+/** An ordinary task may have restored the work, which only the branch shows. */
+async function isStillUndone(context: Context, view: QueueView, ticket: number): Promise<boolean> {
+  const { howUndone } = await import("../../submission/conclude/standing.ts");
+  const { landingOfTicket } = await import("../../submission/sharing/on-branch.ts");
+  const session = { ...view, origin: view.queue.origin, lastTip: () => view.snapshot.tip };
+  const landing = await landingOfTicket(context, session, ticket);
+  const undone = landing && await howUndone(context, session, landing, "always");
+  return Boolean(undone?.commit);
+}
+
+/** Runs one of the searches above on each queue in which some of a worktree's tasks have landed. */
+export async function summarizeReverts(
+  context: Context,
+  queues: Queues,
+  tasks: readonly Task[],
+  search: typeof unreportedReverts,
+): Promise<TaskSummary[]> {
+  const watched = tasks.filter((task) => isWatched(task) && queues.has(task));
+  const found: Reverted[] = [];
+  for (const branch of new Set(watched.map((task) => task.branch))) {
+    const landed = watched.filter((task) => task.branch === branch);
+    const inQueue = async () => await search(context, await queues.of(branch), landed);
+    found.push(...await unlessUnreadable(context, inQueue) ?? []);
+  }
+  return found.map(({ task, revert: { number, rows: [first] } }) => ({
+    ...summarizeTask(task),
+    state: "reverted",
+    reason: `by task ${number}${first!.author ? ` of ${first!.author}` : ""}`,
+  }));
+}
+
+/** The origin may be out of reach, or the branch of an old task may be gone. A later call searches again. */
+export async function unlessUnreadable<T>(
+  { signal }: Context,
+  search: () => Promise<T>,
+): Promise<T | null> {
+  try {
+    return await search();
+  } catch (error) {
+    if (!isAgentqError(error) || signal.aborted) throw error;
+    return null;
+  }
+}

@@ -1,0 +1,59 @@
+/** Before `wait` says that all work has landed, this makes each landing news again that somebody else has reverted. */
+import { groupBy } from "../../../../../platform/group-by.ts";
+import { noteRevertWatch } from "../../../../clone/tasks/events.ts";
+import { firstUnreadTicket, isWatched } from "../../../../clone/tasks/revert-watch.ts";
+import type { Task } from "../../../../clone/tasks/task.ts";
+import type { Call } from "../../../call/options.ts";
+import { openSession } from "../../../call/session.ts";
+import { tasksOf } from "../../../call/tasks.ts";
+import { callOn, ownTasks, queueKey } from "../find.ts";
+import { unlessUnreadable, unreportedReverts } from "../reverted.ts";
+import type { Survey } from "../survey.ts";
+import type { WaitState } from "./observe.ts";
+
+/** A `wait` with nothing else to do must not hang on an origin that does not answer. */
+const CONNECT_TIMEOUT_MS = 10_000;
+
+/** Returns whether it has found any. */
+export async function noteReverts(state: WaitState): Promise<boolean> {
+  let hasNews = false;
+  for (const tasks of groupBy(ownTasks(state.context).filter(isWatched), queueKey).values()) {
+    if (await unlessUnreadable(state.context, () => searchQueue(state, tasks))) hasNews = true;
+  }
+  return hasNews;
+}
+
+async function searchQueue({ context, round }: WaitState, tasks: Task[]): Promise<boolean> {
+  const newest = tasks.at(-1)!;
+  const opened = round.surveys.find(({ address }) => queueKey(address) === queueKey(newest)) ??
+    await connect(context as Call<unknown>, newest);
+  if (opened === null) return false;
+  const { call, session } = opened;
+  const store = tasksOf(context);
+  const found = await unreportedReverts(call, session, tasks);
+  for (const { task, revert } of found) {
+    await noteRevertWatch(store, task, { known: revert.last.ticket }, { isNews: true });
+  }
+  const from = session.snapshot.next;
+  if (from > (firstUnreadTicket(tasks) ?? -1)) await noteRevertWatch(store, newest, { from });
+  return found.length > 0;
+}
+
+/** Null if the origin does not answer in time. */
+async function connect(
+  context: Call<unknown>,
+  task: Task,
+): Promise<Pick<Survey, "call" | "session"> | null> {
+  const late = new AbortController();
+  const timer = setTimeout(() => late.abort(), CONNECT_TIMEOUT_MS);
+  const signal = AbortSignal.any([context.signal, late.signal]);
+  const call = callOn<unknown>(Object.create(context, { signal: { value: signal } }), task);
+  try {
+    return { call, session: await openSession(call, { cached: true }) };
+  } catch (error) {
+    if (!late.signal.aborted) throw error;
+    return null;
+  } finally {
+    clearTimeout(timer);
+  }
+}
