@@ -14,6 +14,8 @@ const ROWS = [
   ["make test", { Makefile: `NAMES = test\n.PHONY: $(NAMES)\n${PLAIN}` }, "test/data", false],
   ["make test", { Makefile: `${PLAIN}docs:\n\ttrue\n` }, "docs/index.md", false],
   ["make table", { Makefile: "table:\n\techo 1 >$@\n" }, "table", false],
+  ["make", { Makefile: "all: vendor\nvendor:\n\tmkdir -p vendor\n" }, "vendor/lib", false],
+  ["make", { Makefile: "all: | bin\nbin:\n\ttrue\n" }, "bin/tool", false],
 ];
 
 for (const [check, files, added, isOff] of ROWS) {

@@ -13,6 +13,7 @@ import { readText } from "./state-files.ts";
 const MAKEFILES = ["GNUmakefile", "makefile", "Makefile"];
 /** A file with an extension is what a target is meant to build. */
 const PLAIN_NAME = /^[\w-]+$/;
+const CHECK_NAMES = /^(tests?|checks?|lint|spec|e2e|bench)$/;
 /** With these options, make ignores the folder's Makefile, or runs a target whatever its age. */
 const OTHER_RULES = /\s(-[a-zA-Z]*[Bf]|--always-make|--(make)?file)/;
 
@@ -70,8 +71,9 @@ export function askedTargets(
 }
 
 interface Rule {
+  /** Order-only prerequisites are left out, because they are meant to exist. */
   readonly needs: string[];
-  /** Its recipe makes a file of that name, or it has no recipe. Such a target can be rightly up to date. */
+  /** Its recipe may make a file of that name, or it has no recipe. Such a target can be rightly up to date. */
   readonly writesItself: boolean;
 }
 
@@ -85,11 +87,15 @@ function rulesIn(makefile: string): Map<string, Rule> {
     const recipe = inline + lines!;
     for (const name of names!.split(" ").filter(Boolean)) {
       const outputs = [...recipe.matchAll(/(?:-o|>|\btouch) *([\w$@-]+)(?![\w./-])/g)];
+      // The recipe of a check often names the folder that it reads.
+      const written = CHECK_NAMES.test(name)
+        ? outputs.map(([, one]) => one)
+        : recipe.match(/\$@|[\w-]+/g) ?? [];
       const isPassive = !/^;|\t/.test(recipe) ||
-        outputs.some(([, one]) => one === name || one === "$@");
+        written.some((one) => one === name || one === "$@");
       const earlier = rules.get(name);
       rules.set(name, {
-        needs: [...earlier?.needs ?? [], ...after!.split(/[\s|]+/).filter(Boolean)],
+        needs: [...earlier?.needs ?? [], ...after!.split("|")[0]!.split(/\s+/).filter(Boolean)],
         writesItself: isPassive && (earlier?.writesItself ?? true),
       });
     }
