@@ -40,6 +40,7 @@ export async function run(
   context: Call<TaskStatusDocument>,
   options: Options,
 ): Promise<TaskStatusDocument[]> {
+  context.onlyReads = true;
   const { number = Infinity, since, open, follow } = options;
   const time = since === undefined ? undefined : startOfPeriod(since);
   if (follow && open) {
