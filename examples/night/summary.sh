@@ -1,6 +1,7 @@
 #!/bin/sh
 # Runs in the night's directory. It names the jobs that have not landed, and counts all jobs by their fate.
 set -eu
+agentq queue create night-urgent >/dev/null
 tasks=$(agentq log --tasks -n 1000000 --remote "$ORIGIN")
 waiting=$(agentq queue messages night && agentq queue messages night-urgent)
 dead=$(agentq queue failed ls night && agentq queue failed ls night-urgent)
