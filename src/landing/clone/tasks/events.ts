@@ -2,27 +2,11 @@
 import { isAncestor } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { ResultEntry } from "../../queue/chain/chain.ts";
-import { REASONS } from "../../queue/chain/reasons.ts";
 import type { Queue } from "../../queue/chain/snapshot.ts";
+import { hasKey } from "./apply.ts";
 import type { TaskStore } from "./store.ts";
-import {
-  type Attempt,
-  isInQueue,
-  lastTicket,
-  type Task,
-  type TaskQueue,
-  tasksBelow,
-  taskState,
-  withDueResolution,
-} from "./task.ts";
-
-interface Key {
-  readonly ticket: number | null;
-  readonly candidate?: Oid;
-}
-
-const isSame = (one: Attempt, { ticket, candidate = one.candidate }: Key): boolean =>
-  one.ticket === ticket && one.candidate === candidate;
+import type { Notice, Result, TaskEvent, TicketKey } from "./task-event.ts";
+import { isInQueue, lastTicket, type Task, type TaskQueue, tasksBelow, taskState } from "./task.ts";
 
 export const taskQueueOf = (
   { origin, remote, names, isDefault }: Pick<Queue, "origin" | "remote" | "names" | "isDefault">,
@@ -34,73 +18,41 @@ export const taskQueueOf = (
   isDefault,
 });
 
-/** Null takes the mark away, as when a `reopen` is aborted. */
-export function markTask(
-  store: TaskStore,
-  name: string,
-  mark: "reopened" | "given-up" | null,
-): Promise<Task | null> {
-  return store.update(name, (task) => ({ ...task, mark: mark ?? undefined }));
+/** Notes what the agent has been shown about the task's last ticket. */
+export async function noteShown(store: TaskStore, task: Task, notice: Notice): Promise<void> {
+  await store.record(task.name, { kind: "shown", key: lastTicket(task), notice });
 }
 
-/** Notes that the agent has been shown the result of the task's last ticket. */
 export async function markSeen(store: TaskStore, task: Task): Promise<void> {
-  const last = lastTicket(task);
-  if (last.reason !== null && !last.seen) await updateTicket(store, task, last, { seen: true });
+  const { reason, seen } = lastTicket(task);
+  if (reason !== null && !seen) await noteShown(store, task, { of: "result" });
 }
 
-/**
- * Notes how far the queue was searched for reverts, or which revert of the task's landing was noticed.
- * @param isNews the agent has yet to be shown that revert
- */
-export async function noteRevertWatch(
-  store: TaskStore,
-  { name }: Task,
-  watch: NonNullable<Attempt["revertWatch"]>,
-  { isNews = false } = {},
-): Promise<void> {
-  await store.update(name, (task) => {
-    const last = lastTicket(task);
-    // Another process may have reported it meanwhile.
-    const seen = isNews && last.revertWatch?.known !== watch.known ? false : last.seen;
-    const changed = { ...last, seen, revertWatch: { ...last.revertWatch, ...watch } };
-    return { ...task, tickets: task.tickets.map((one) => isSame(one, last) ? changed : one) };
-  });
-}
-
-export async function updateTicket(
-  store: TaskStore,
-  { name }: Task,
-  key: Key,
-  news: Partial<Attempt>,
-): Promise<void> {
-  await store.update(name, (task) => {
-    const tickets = task.tickets.map((one) => isSame(one, key) ? { ...one, ...news } : one);
-    const changed = { ...task, tickets };
-    return taskState(changed) === "refused" ? withDueResolution(changed) : changed;
-  });
-}
-
-/** Notes how a submission ended, if it belongs to a task of this clone. */
-export async function noteOutcome(
+/** Records the event of a ticket, if that belongs to a task of this clone. */
+export async function recordForTicket(
   store: TaskStore,
   queue: TaskQueue,
-  key: Key,
-  outcome: Partial<Attempt>,
+  event: Extract<TaskEvent, { key: TicketKey }>,
 ): Promise<void> {
+  const { key } = event;
+  const hasLanded = event.kind === "result-read" && event.result.is === "landed";
   const tasks = store.list().filter((task) => isInQueue(task, queue));
-  for (const task of tasks.filter(({ tickets }) => tickets.some((one) => isSame(one, key)))) {
-    if (outcome.landed) await noteIncluded(store, tasksBelow(tasks, task), key.candidate!);
-    await updateTicket(store, task, key, outcome);
+  for (const task of tasks.filter(({ tickets }) => tickets.some((one) => hasKey(one, key)))) {
+    if (hasLanded) await noteIncluded(store, tasksBelow(tasks, task), key.candidate!);
+    await store.record(task.name, event);
   }
 }
 
-export function outcomeOf(
-  { message: { landed, reason, files, agentq } }: ResultEntry,
-): Partial<Attempt> {
-  return landed
-    ? { reason: REASONS.landed, landed }
-    : { reason, files, ...(agentq?.broken && { branchWasBroken: true }) };
+export async function recordResult(
+  store: TaskStore,
+  queue: TaskQueue,
+  { message }: ResultEntry,
+): Promise<void> {
+  const { landed, reason, files, agentq } = message;
+  const result: Result = landed
+    ? { is: "landed", commit: landed }
+    : { is: "refused", reason, files, wasBranchBroken: Boolean(agentq?.broken) };
+  await recordForTicket(store, queue, { kind: "result-read", key: message, result });
 }
 
 /** Where the branch does not keep tasks apart, a ticket also lands the refused tasks below it. */
@@ -112,6 +64,6 @@ export async function noteIncluded(
   const { objects } = store.clone;
   for (const { name, head } of below.filter((task) => taskState(task) !== "landed")) {
     if (!objects.has(head) || !objects.has(landed) || !isAncestor(objects, head, landed)) continue;
-    await store.update(name, (task) => task.head === head ? { ...task, mark: "included" } : task);
+    await store.record(name, { kind: "included", head });
   }
 }

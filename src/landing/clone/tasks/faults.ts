@@ -5,7 +5,7 @@ import type { Oid } from "../../../git/types.ts";
 import { isContentRefusal } from "../../queue/chain/content-refusal.ts";
 import { isOfConnection } from "../../lander/loop/polling.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
-import { noteOutcome, updateTicket } from "./events.ts";
+import { recordForTicket } from "./events.ts";
 import type { TaskStore } from "./store.ts";
 import {
   type Attempt,
@@ -34,9 +34,8 @@ export const isDelayed = (task: Task): boolean =>
 /** For a task that its agent no longer wants as it was recorded. It needs no origin, which may still be down. */
 export async function stopRedelivery(store: TaskStore, task: Task): Promise<void> {
   if (!isDelayed(task)) return;
-  await updateTicket(store, task, lastTicket(task), {
-    fault: { ...faultOf(task)!, kind: "other" },
-  });
+  const cause = { ...faultOf(task)!, kind: "other" } as const;
+  await store.record(task.name, { kind: "undelivered", key: lastTicket(task), cause });
 }
 
 function kindOf(error: AgentqError): Fault["kind"] {
@@ -69,8 +68,9 @@ export async function noteFault(
   try {
     const { unsent } = error.details ?? {};
     const below = typeof unsent === "string" ? store.get(unsent) : null;
-    const fault = below && isDelayed(below) ? faultOf(below) : faultFrom(error, Date.now());
-    await noteOutcome(store, queue, { ticket: null, candidate }, { fault });
+    const cause = below && isDelayed(below) ? faultOf(below)! : faultFrom(error, Date.now());
+    const key = { ticket: null, candidate };
+    await recordForTicket(store, queue, { kind: "undelivered", key, cause });
   } catch (failure) {
     // The caller reports the error of the delivery, which matters more.
     if (!isAgentqError(failure)) throw failure;

@@ -17,13 +17,9 @@ import type { QueueView } from "./ledger/read.ts";
 import { subjectsOf, titleOf } from "./new-work.ts";
 import { sharedTaskOf } from "./refresh.ts";
 import type { TaskStore } from "./store.ts";
+import type { Version } from "./task-event.ts";
 import { findTasks, isInQueue, type Task } from "./task.ts";
 import { ELSEWHERE } from "./worktree-id.ts";
-
-type Version = Pick<
-  Task,
-  "title" | "flags" | "head" | "base" | "parent" | "commits" | "marks" | "shared" | "unattended"
->;
 
 /** The fields of a record that describe the task's newest version. It fetches the commits that the origin still has. */
 export async function versionOf(

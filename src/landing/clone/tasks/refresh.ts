@@ -6,16 +6,14 @@ import { REASONS } from "../../queue/chain/reasons.ts";
 import { readControl } from "../../queue/lease/control.ts";
 import { isSameOrigin } from "../../queue/objects/same-origin.ts";
 import { alternativesIn } from "./alternatives.ts";
-import { noteIncluded, noteOutcome, outcomeOf, taskQueueOf } from "./events.ts";
-import { union } from "./inherit.ts";
+import { noteIncluded, recordResult, taskQueueOf } from "./events.ts";
+import { matchTickets } from "./apply-refresh.ts";
 import type { Ledger, SharedTask } from "./ledger/derive.ts";
 import type { QueueView } from "./ledger/read.ts";
 import type { TicketRow } from "./ledger/rows.ts";
-import { ticketNumbers } from "./naming.ts";
 import type { TaskStore } from "./store.ts";
 import {
   type Attempt,
-  fateOf,
   isForBranchOf,
   isInQueue,
   isOnBranch,
@@ -25,7 +23,6 @@ import {
   type Task,
   tasksBelow,
   taskState,
-  withDueResolution,
 } from "./task.ts";
 
 /**
@@ -109,7 +106,7 @@ async function noteLanding(
   if (other || only!.ticket === null || only!.reason !== null) return false;
   const result = await findResult(queue, snapshot, only!.ticket, signal).catch(nullIfGap);
   if (!result?.message.landed || result.message.candidate !== only!.candidate) return false;
-  await noteOutcome(store, task, only!, outcomeOf(result));
+  await recordResult(store, task, result);
   return true;
 }
 
@@ -139,24 +136,12 @@ async function withMovedTasks(
     const last = task.tickets.findLast(({ ticket }) => ticket !== null);
     const isHere = last !== undefined && await hasTicket(last, task);
     if (!isHere && !isKnown) continue;
-    const moved = await store.update(task.name, (now) => ({
-      ...now,
-      url: place.url,
-      remote: place.remote ?? now.remote,
-      // The project has moved without its queue.
-      ...(!isHere && { tickets: now.tickets.map(withoutNumber), imported: undefined }),
-    }));
+    const to = { is: "origin", url: place.url, remote: place.remote, hasQueue: isHere } as const;
+    const moved = await store.record(task.name, { kind: "moved", to });
     if (moved) tasks.push(moved);
   }
   return tasks;
 }
-
-const withoutNumber = (attempt: Attempt): Attempt => ({
-  ...attempt,
-  ticket: null,
-  since: undefined,
-  fault: undefined,
-});
 
 async function copyFromLedger(
   store: TaskStore,
@@ -178,37 +163,14 @@ async function copyFromLedger(
   const version = isNewVersion &&
     await (await import("./import.ts")).versionOf(store, view, shared, signal);
 
-  const updated = await store.update(task.name, (now) => {
-    const { matched, unseen } = matchTickets(now, derived);
-    const tickets = [
-      ...now.tickets.map((own) => {
-        const theirs = matched.get(own);
-        if (theirs) return withDerived(own, theirs);
-        // A queue that was restored from a backup gives the number to another ticket.
-        const other = own.reason === null && own.ticket !== null && ledger.taskOf(own.ticket);
-        const holder = other && other.tickets.find(({ ticket }) => ticket === own.ticket);
-        if (!holder) return own;
-        return holder.candidate === own.candidate ? withDerived(own, holder) : withoutNumber(own);
-      }),
-      ...unseen.map((one) => ({ ...one, isForeign: true })),
-    ].map((one) =>
-      refused && one.ticket === numberOf(refused)
-        ? { ...one, files: refused.message.files ?? [] }
-        : one
-    );
-    let changed: Task = { ...now, tickets };
-    if (unseen.length > 0 && now.mark === "given-up") changed = { ...changed, mark: undefined };
-    if (unseen.length > 0 && version) {
-      const [commits, marks] = [
-        union(now.commits, version.commits),
-        union(now.marks, version.marks),
-      ];
-      changed = { ...changed, ...version, commits, marks, isOvertaken: true };
-    }
-    const isIncluded = shared?.state === "landed" && !isOnBranch(shared.last) &&
-      lastTicket(changed).ticket === shared.last.ticket;
-    if (isIncluded) changed = { ...changed, mark: "included" };
-    return taskState(changed) === "refused" ? withDueResolution(changed) : changed;
+  const isIncluded = shared?.state === "landed" && !isOnBranch(shared.last);
+  const updated = await store.record(task.name, {
+    kind: "refreshed",
+    tickets: derived,
+    ticketAt: (number) => ledger.taskOf(number)?.tickets.find(({ ticket }) => ticket === number),
+    refusal: refused ? { ticket: numberOf(refused), files: refused.message.files ?? [] } : null,
+    version: version || null,
+    includedTicket: isIncluded ? shared.last.ticket : null,
   });
   if (updated && lastTicket(updated).landed) {
     await noteIncluded(store, tasksBelow(store.list(), updated), lastTicket(updated).candidate);
@@ -222,41 +184,4 @@ export function sharedTaskOf({ tasks }: Pick<Ledger, "tasks">, task: Task): Shar
       ? task.tickets.some((one) => one.ticket === ticket && one.candidate === candidate)
       : id === task.id;
   return tasks.findLast(({ rows }) => rows.some(isOwn));
-}
-
-/** Pairs the record's tickets with the ledger's. A submit that was killed during its push has not noted the number. */
-function matchTickets(
-  task: Task,
-  derived: readonly Attempt[],
-): { matched: Map<Attempt, Attempt>; unseen: Attempt[] } {
-  const matched = new Map<Attempt, Attempt>();
-  const newest = Math.max(-1, ...ticketNumbers(task));
-  const unseen = derived.filter((theirs) => {
-    const same = task.tickets.filter((own) =>
-      own.candidate === theirs.candidate && !matched.has(own)
-    );
-    const own = same.find(({ ticket }) => ticket === theirs.ticket) ??
-      same.find(({ ticket, since = Infinity }) => ticket === null && since <= theirs.ticket!);
-    if (own) matched.set(own, theirs);
-    return !own && theirs.ticket! > newest;
-  });
-  return { matched, unseen };
-}
-
-/** Another process may have noted something from a newer snapshot, so nothing is taken back. */
-function withDerived(own: Attempt, theirs: Attempt): Attempt {
-  const { base: _, ...facts } = theirs;
-  const known = Object.entries(facts).filter(([, value]) => value !== undefined && value !== null);
-  const merged: Attempt = { ...own, ...Object.fromEntries(known) };
-  if (merged.closed === undefined) return merged;
-  // The decision only explains a cancellation that the record has already.
-  const isKnown = fateOf(own) === "closed" && !own.isRevivable;
-  if (own.closed !== undefined || isKnown) return { ...merged, withdrawn: own.withdrawn };
-  return {
-    ...merged,
-    withdrawn: undefined,
-    replaced: undefined,
-    isRevivable: undefined,
-    seen: false,
-  };
 }

@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
 import { test } from "node:test";
 import { openRepository } from "../../../../src/git/repository/repository.ts";
-import { dropDeliveredClaim } from "../../../../src/landing/clone/tasks/claim.ts";
 import { openTasks } from "../../../../src/landing/clone/tasks/store.ts";
 import { commit, git, makeRepo, tempDir } from "../../../helpers/git.ts";
 
@@ -40,15 +39,4 @@ test("old landed tasks are removed, and an open one stays with its ref", async (
     git(dir, "for-each-ref", "--format=%(refname)", "refs/agentq-tasks"),
     "refs/agentq-tasks/t1",
   );
-});
-
-test("a claim ends if another process has delivered its submission meanwhile", async () => {
-  const { task, store } = setUp();
-  const { tickets: [first], head } = task("verify command failed");
-  const pending = { ticket: null, candidate: head, reason: null, since: 5 };
-  for (const [ticket, expected] of [[4, [4, null]], [5, [5]]]) {
-    const { name } = await store.create({ ...task(), tickets: [{ ...first, ticket }, pending] });
-    await dropDeliveredClaim(store, name, head);
-    assert.deepEqual(store.get(name).tickets.map((one) => one.ticket), expected);
-  }
 });

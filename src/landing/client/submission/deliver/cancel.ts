@@ -23,7 +23,7 @@ import { participantId } from "../../../clone/enqueue/participant.ts";
 import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 import { stopRuns } from "../conclude/results.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { taskQueueOf, updateTicket } from "../../../clone/tasks/events.ts";
+import { taskQueueOf } from "../../../clone/tasks/events.ts";
 import { findTasks, isInQueue } from "../../../clone/tasks/task.ts";
 
 /**
@@ -62,9 +62,9 @@ export async function cancelIn(
       const store = tasksOf(context);
       const { worktree = null } = worktreeOf(context);
       for (const task of findTasks(store.list(), ticket).filter((one) => isInQueue(one, place))) {
-        // The agent of another worktree has yet to be told.
-        const seen = task.worktree === worktree && { seen: true, isRevivable: true };
-        await updateTicket(store, task, { ticket }, { reason: result, ...seen });
+        const by = task.worktree === worktree ? "own-cancel" : "other-worktree";
+        const ending = { by, reason: result } as const;
+        await store.record(task.name, { kind: "ended-here", key: { ticket }, ending });
       }
     }
   }
@@ -126,16 +126,12 @@ export async function closeTask(
   }
   const store = tasksOf(context);
   const { worktree = null } = worktreeOf(context);
-  const news = {
-    closed: describeClosing(decision),
-    isRevivable: true,
-    seen: true,
-    withdrawn: undefined,
-    replaced: undefined,
-  };
+  const ending = { by: "decision", why: describeClosing(decision) } as const;
   for (const task of findTasks(store.list(), closing.ticket)) {
     const isOwn = task.worktree === worktree && isInQueue(task, taskQueueOf(queue));
-    if (isOwn && task.shared) await updateTicket(store, task, closing, news);
+    if (isOwn && task.shared) {
+      await store.record(task.name, { kind: "ended-here", key: closing, ending });
+    }
   }
   return decision;
 }

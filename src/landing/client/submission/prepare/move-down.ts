@@ -60,16 +60,16 @@ export async function moveDown(
 
   // The tasks above are replayed from their records, and the agent may have rewritten them.
   for (const [index, one] of above.entries()) {
-    await store.update(one.task.name, (task) => ({
-      ...task,
+    await store.record(one.task.name, {
+      kind: "restacked",
       parent: line[index]!.task.name,
       base: endOf(line[index]!),
       head: endOf(one),
-      commits: union(task.commits, one.commits),
-    }));
+      commits: one.commits,
+    });
   }
   const worktree = request.worktree ?? null;
-  await store.update(name, (task) => ({ ...task, mark: "reopened", reopenedAt: moved, worktree }));
+  await store.record(name, { kind: "reopened", at: moved, worktree, by: "submit" });
   await moveWorktree(context, session!, request.candidate, moved);
   context.progress.line(`moved the repair of ${labelOf(repaired.task)} below ${names}`);
   return { ...request, ...describeCandidate(clone, moved) };

@@ -1,8 +1,8 @@
 /** Before `wait` says that all work has landed, this makes each landing news again that somebody else has reverted. */
 import { groupBy } from "../../../../../platform/group-by.ts";
-import { noteRevertWatch } from "../../../../clone/tasks/events.ts";
 import { firstUnreadTicket, isWatched } from "../../../../clone/tasks/revert-watch.ts";
-import type { Task } from "../../../../clone/tasks/task.ts";
+import type { Result } from "../../../../clone/tasks/task-event.ts";
+import { lastTicket, type Task } from "../../../../clone/tasks/task.ts";
 import type { Call } from "../../../call/options.ts";
 import { openSession } from "../../../call/session.ts";
 import { tasksOf } from "../../../call/tasks.ts";
@@ -29,13 +29,14 @@ async function searchQueue({ context, round }: WaitState, tasks: Task[]): Promis
     await connect(context as Call<unknown>, newest);
   if (opened === null) return false;
   const { call, session } = opened;
-  const store = tasksOf(context);
+  const note = (task: Task, result: Result): Promise<unknown> =>
+    tasksOf(context).record(task.name, { kind: "result-read", key: lastTicket(task), result });
   const found = await unreportedReverts(call, session, tasks);
   for (const { task, revert } of found) {
-    await noteRevertWatch(store, task, { known: revert.last.ticket }, { isNews: true });
+    await note(task, { is: "reverted", by: revert.last.ticket });
   }
   const from = session.snapshot.next;
-  if (from > (firstUnreadTicket(tasks) ?? -1)) await noteRevertWatch(store, newest, { from });
+  if (from > (firstUnreadTicket(tasks) ?? -1)) await note(newest, { is: "standing", before: from });
   return found.length > 0;
 }
 
