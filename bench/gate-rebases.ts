@@ -14,7 +14,7 @@ import { join, resolve } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
 import { openRepository } from "../src/git/repository/repository.ts";
-import { rebasesBehind } from "../src/landing/lander/integrate/provenance/rebases.ts";
+import { rebasesBehind } from "../src/landing/integrate/provenance/rebases.ts";
 import { checkGate } from "../src/merge/gate.ts";
 import { checkRebases } from "../src/merge/gate/rebases.ts";
 import { mergeCommits } from "../src/merge/merge-commits.ts";

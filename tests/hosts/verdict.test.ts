@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { JobReport } from "../../src/landing/lander/hosts/host.ts";
 import { verdictOf } from "../../src/landing/lander/hosts/verdict.ts";
-import { withoutSkipMarkers } from "../../src/landing/lander/integrate/skip-ci.ts";
+import { withoutSkipMarkers } from "../../src/landing/integrate/skip-ci.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { openBench, signal } from "./bench.ts";
 import { github } from "./fake-github.ts";

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";
-import { byNameAt } from "../../src/landing/lander/integrate/by-name.ts";
-import { summaryOf } from "../../src/landing/lander/integrate/provenance/commits.ts";
+import { byNameAt } from "../../src/landing/integrate/by-name.ts";
+import { summaryOf } from "../../src/landing/integrate/provenance/commits.ts";
 import { mergeTrees } from "../../src/merge/merge-trees.ts";
 import { byNameResolver, mergeByName } from "../../src/merge/names/merge-by-name.ts";
 import { treePaths } from "../../src/merge/tree-paths.ts";

@@ -1,8 +1,8 @@
 /** Merges one file with the hook that a branch's settings give. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
-import { byNameAt } from "../../src/landing/lander/integrate/by-name.ts";
-import { summaryOf } from "../../src/landing/lander/integrate/provenance/commits.ts";
+import { byNameAt } from "../../src/landing/integrate/by-name.ts";
+import { summaryOf } from "../../src/landing/integrate/provenance/commits.ts";
 import { mergeTrees } from "../../src/merge/merge-trees.ts";
 import { treePaths } from "../../src/merge/tree-paths.ts";
 import { history } from "./gate/history.ts";

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
-import { withoutSkipMarkers } from "../../../src/landing/lander/integrate/skip-ci.ts";
+import { withoutSkipMarkers } from "../../../src/landing/integrate/skip-ci.ts";
 
 const SCRIPT = join(import.meta.dirname, "../../../examples/night/plain-text.sh");
 const plain = (input: string): string => execFileSync(SCRIPT, { input, encoding: "utf8" });

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openRepository } from "../../../src/git/repository/repository.ts";
-import { presenceIn } from "../../../src/landing/lander/integrate/presence.ts";
+import { presenceIn } from "../../../src/landing/integrate/presence.ts";
 import { commit, git, makeRepo } from "../../helpers/git.ts";
 
 for (const paths of [["notes"], ["notes", "manual"]]) {

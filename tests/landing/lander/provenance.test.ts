@@ -1,7 +1,7 @@
 /** The decisions about what a ticket adds. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { classify, verdictOn } from "../../../src/landing/lander/integrate/provenance/classify.ts";
+import { classify, verdictOn } from "../../../src/landing/integrate/provenance/classify.ts";
 
 const original = (oid, evidence, isExact, isAncestor = false) => ({
   oid,

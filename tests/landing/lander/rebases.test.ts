@@ -5,7 +5,7 @@ import { cpSync } from "node:fs";
 import { test } from "node:test";
 import { commitsBetween } from "../../../src/git/history/history.ts";
 import { openRepository } from "../../../src/git/repository/repository.ts";
-import { rebasesBehind } from "../../../src/landing/lander/integrate/provenance/rebases.ts";
+import { rebasesBehind } from "../../../src/landing/integrate/provenance/rebases.ts";
 import { checkRebases } from "../../../src/merge/gate/rebases.ts";
 import { gitEnv, makeRepo, tempDir } from "../../helpers/git.ts";
 

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { withLazyFetch } from "../../../src/git/objects/lazy-fetch.ts";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { openOrigin } from "../../../src/git/transport/origin.ts";
-import { landingMerge } from "../../../src/landing/lander/integrate/landing-merge.ts";
+import { landingMerge } from "../../../src/landing/integrate/landing-merge.ts";
 import { createWorkingObjects } from "../../../src/landing/queue/objects/working-objects.ts";
 import { checkGate } from "../../../src/merge/gate.ts";
 import { atOnce } from "../../../src/merge/steps.ts";

@@ -62,9 +62,9 @@ async function barRemovedCommits(
   tip: Oid,
 ): Promise<void> {
   const { recordRemoved } = await import("../../queue/chain/removed.ts");
-  const { recordsOf } = await import("../../lander/integrate/provenance/queue.ts");
-  const { cloneHistory } = await import("../../lander/integrate/provenance/reflog.ts");
-  const { removedCommits } = await import("../../lander/integrate/provenance/removed.ts");
+  const { recordsOf } = await import("../../integrate/provenance/queue.ts");
+  const { cloneHistory } = await import("../../integrate/provenance/reflog.ts");
+  const { removedCommits } = await import("../../integrate/provenance/removed.ts");
   const { createWorkingObjects } = await import("../../queue/objects/working-objects.ts");
   const { trackingRefOf } = await import("../../clone/working-copy/tracking.ts");
   const { signal, remote } = context;

@@ -15,8 +15,8 @@ import { isInQueue, isOnBranch, type Task } from "./task.ts";
 import { isAgentqError } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { marksOf } from "../../lander/integrate/provenance/commits.ts";
-import { repeatsChanges } from "../../lander/integrate/provenance/repeats.ts";
+import { marksOf } from "../../integrate/provenance/commits.ts";
+import { repeatsChanges } from "../../integrate/provenance/repeats.ts";
 
 /** A note of 0.5 in `tasks/`, or a refusal of 0.2 to 0.5 in `refusals/`. */
 const noteSchema = z.object({

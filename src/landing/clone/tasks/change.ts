@@ -4,12 +4,8 @@ import type { Oid } from "../../../git/types.ts";
 import { mergeCommits } from "../../../merge/merge-commits.ts";
 import { type Overlay, overlay } from "../../../merge/overlay.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
-import { mergeOptionsAt, parentsOf, summaryOf } from "../../lander/integrate/provenance/commits.ts";
-import {
-  newCommits,
-  type Rewrites,
-  withRewrites,
-} from "../../lander/integrate/provenance/landed.ts";
+import { mergeOptionsAt, parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import { newCommits, type Rewrites, withRewrites } from "../../integrate/provenance/landed.ts";
 import type { Task } from "./task.ts";
 
 /** The squashes and rebases that the tasks have landed as, and those of the tickets that their resolutions merge. */

@@ -4,9 +4,9 @@
  */
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { recordedIn } from "../../lander/integrate/provenance/headers.ts";
-import { lineagesOf } from "../../lander/integrate/provenance/originals.ts";
-import { cloneHistory } from "../../lander/integrate/provenance/reflog.ts";
+import { recordedIn } from "../../integrate/provenance/headers.ts";
+import { lineagesOf } from "../../integrate/provenance/originals.ts";
+import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { endOf, type Holding, holdingsAt, holds, orElse } from "./holdings.ts";
 import { subjectsOf } from "./new-work.ts";
 import { isOutdated, type Position } from "./position.ts";

@@ -3,7 +3,7 @@ import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import { retryAfterMs } from "../../../git/transport/protocol/again.ts";
 import type { Oid } from "../../../git/types.ts";
 import { isContentRefusal } from "../../queue/chain/content-refusal.ts";
-import { isOfConnection } from "../../lander/loop/polling.ts";
+import { isOfConnection } from "../../queue/chain/connection-error.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
 import { recordForTicket } from "./events.ts";
 import type { TaskStore } from "./store.ts";

@@ -10,16 +10,12 @@ import {
   mergeOptionsAt,
   parentsOf,
   summaryOf,
-} from "../../lander/integrate/provenance/commits.ts";
-import { newCommits } from "../../lander/integrate/provenance/landed.ts";
-import { type Lineage, lineagesOf } from "../../lander/integrate/provenance/originals.ts";
-import { rebased } from "../../lander/integrate/provenance/own-changes.ts";
-import { partsOf } from "../../lander/integrate/provenance/parts.ts";
-import {
-  type CloneHistory,
-  cloneHistory,
-  isFirstHand,
-} from "../../lander/integrate/provenance/reflog.ts";
+} from "../../integrate/provenance/commits.ts";
+import { newCommits } from "../../integrate/provenance/landed.ts";
+import { type Lineage, lineagesOf } from "../../integrate/provenance/originals.ts";
+import { rebased } from "../../integrate/provenance/own-changes.ts";
+import { partsOf } from "../../integrate/provenance/parts.ts";
+import { type CloneHistory, cloneHistory, isFirstHand } from "../../integrate/provenance/reflog.ts";
 import type { Form } from "./relate.ts";
 import { isOnBranch, type Task, taskState } from "./task.ts";
 

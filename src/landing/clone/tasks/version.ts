@@ -4,13 +4,9 @@ import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
-import { mergeOptionsAt } from "../../lander/integrate/provenance/commits.ts";
-import { amendsSince, lineagesOf } from "../../lander/integrate/provenance/originals.ts";
-import {
-  cloneHistory,
-  type Rewrite,
-  rewrittenCommits,
-} from "../../lander/integrate/provenance/reflog.ts";
+import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
+import { amendsSince, lineagesOf } from "../../integrate/provenance/originals.ts";
+import { cloneHistory, type Rewrite, rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import { ownChange, taskHistory } from "./change.ts";
 import { endOf, type Holding, holdingsAt, holds, orElse } from "./holdings.ts";
 import { isHeld } from "./relate.ts";

@@ -38,7 +38,7 @@ export async function signIfConfigured(
   signal = new AbortController().signal,
 ): Promise<Oid> {
   if (!config.getBoolean("commit.gpgSign")) return oid;
-  const { sign } = await import("../../lander/integrate/signer.ts");
+  const { sign } = await import("../../integrate/signer.ts");
   const { data } = objects.read(oid);
   const commit = parseCommit(data, oid);
   const signer = {

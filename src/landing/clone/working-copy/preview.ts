@@ -9,11 +9,11 @@ import { mergeSteps } from "../../../merge/merge-commits.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { inTurns } from "../../../merge/steps.ts";
 import { branchConfigAt } from "../../settings/branch-config.ts";
-import { byNameAt } from "../../lander/integrate/by-name.ts";
-import { generatorLookup } from "../../lander/integrate/generators.ts";
-import { findRewrites, withRewrites } from "../../lander/integrate/provenance/landed.ts";
+import { byNameAt } from "../../integrate/by-name.ts";
+import { generatorLookup } from "../../integrate/generators.ts";
+import { findRewrites, withRewrites } from "../../integrate/provenance/landed.ts";
 import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
-import type { Landings } from "../../lander/workspace/workspace.ts";
+import type { Landings } from "../../integrate/types.ts";
 import type { MergeOptions } from "../../../merge/types.ts";
 
 export interface Preview {

@@ -15,7 +15,7 @@ import { uncommittedChanges } from "../../../git/worktree/status.ts";
 import { regenerationAdvice } from "../../../merge/gate/report.ts";
 import { pathText } from "../../../merge/state.ts";
 import { branchConfigAt } from "../../settings/branch-config.ts";
-import { generatorLookup } from "../../lander/integrate/generators.ts";
+import { generatorLookup } from "../../integrate/generators.ts";
 import { commit, type CommitOptions, isOnBranch } from "./commit.ts";
 import { conflictsOf } from "./generated-conflicts.ts";
 import {

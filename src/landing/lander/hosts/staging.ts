@@ -8,7 +8,7 @@
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { ObjectReader, Oid, RefUpdate } from "../../../git/types.ts";
 import { formatOf } from "../../../git/objects/object-format.ts";
-import { withoutSkipMarkers } from "../integrate/skip-ci.ts";
+import { withoutSkipMarkers } from "../../integrate/skip-ci.ts";
 import type { Staging } from "../workspace/hosted.ts";
 import { hasStatus } from "./api.ts";
 import { oneLine, type PullRequest } from "./host.ts";

@@ -14,7 +14,7 @@ import { corruptChain, NO_TIP } from "../../queue/chain/messages.ts";
 import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import type { Landings, Workspace } from "../workspace/workspace.ts";
 import { newestResult } from "../../queue/chain/early.ts";
-import { claimedCandidate } from "../integrate/merge-commit.ts";
+import { claimedCandidate } from "../../integrate/merge-commit.ts";
 
 export type LockHistory = Pick<HeldLock, "control" | "interrupted">;
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { test } from "node:test";
-import { mergeLineByLine } from "../../../../src/landing/lander/integrate/revert-merge.ts";
+import { mergeLineByLine } from "../../../../src/landing/integrate/revert-merge.ts";
 
 const bytes = (text) => Buffer.from(text.replaceAll(" ", "\n"));
 

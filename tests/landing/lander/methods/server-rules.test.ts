@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { DEFAULT_CONFIG } from "../../../../src/landing/settings/branch-config.ts";
-import { serverRuleHint } from "../../../../src/landing/lander/integrate/server-rules.ts";
+import { serverRuleHint } from "../../../../src/landing/integrate/server-rules.ts";
 
 const hint = (output: string, config = {}) =>
   serverRuleHint(output, { ...DEFAULT_CONFIG, ...config });

@@ -59,7 +59,7 @@ async function read(
   if (direct) return listKept(direct);
   const { objects: store } = await repositoryWith(context, session, [tip]);
   if (store.depth === undefined) return listKept(store);
-  const { fetchKept } = await import("../../../lander/integrate/provenance/landed.ts");
+  const { fetchKept } = await import("../../../integrate/provenance/landed.ts");
   const { createWorkingObjects } = await import("../../../queue/objects/working-objects.ts");
   const objects = createWorkingObjects(origin, store);
   await fetchKept(objects, gaps.flatMap(({ after, upTo }) => [after, upTo]), signal);

@@ -11,8 +11,8 @@ import { createWorkingObjects } from "../../../queue/objects/working-objects.ts"
 import { diffFiles } from "../../../clone/working-copy/diff.ts";
 import { type Fork, forkOf } from "./unlanded.ts";
 import { mergeCommits } from "../../../../merge/merge-commits.ts";
-import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
-import { scratchCommit } from "../../../lander/integrate/provenance/replay.ts";
+import { mergeOptionsAt, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { scratchCommit } from "../../../integrate/provenance/replay.ts";
 
 /** What `commit` has changed since it left the history of `base` and of the commits `below`, as a unified diff. */
 export async function patchSince(

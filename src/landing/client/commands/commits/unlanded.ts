@@ -4,10 +4,10 @@ import type { Oid } from "../../../../git/types.ts";
 import { mergeCommits } from "../../../../merge/merge-commits.ts";
 import { type Overlay, overlay } from "../../../../merge/overlay.ts";
 import type { LandingSession } from "../../call/session.ts";
-import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
-import { findRewrites, withRewrites } from "../../../lander/integrate/provenance/landed.ts";
-import { recordsOf } from "../../../lander/integrate/provenance/queue.ts";
-import { scratchCommit } from "../../../lander/integrate/provenance/replay.ts";
+import { mergeOptionsAt, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { findRewrites, withRewrites } from "../../../integrate/provenance/landed.ts";
+import { recordsOf } from "../../../integrate/provenance/queue.ts";
+import { scratchCommit } from "../../../integrate/provenance/replay.ts";
 import type { WorkingObjects } from "../../../queue/objects/working-objects.ts";
 
 export interface Fork {

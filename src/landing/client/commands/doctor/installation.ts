@@ -11,7 +11,7 @@ import {
   forecastNextSetup,
   setupOfCommit,
 } from "../../../lander/workspace/next-setup.ts";
-import { readingTip } from "../../../lander/workspace/read-tip.ts";
+import { readingTip } from "../../../queue/objects/read-tip.ts";
 import { type Check, check } from "../../../setup/doctor/check.ts";
 import { type BranchCopy, branchCopy } from "../../call/branch-copy.ts";
 import type { Context } from "../../call/context.ts";

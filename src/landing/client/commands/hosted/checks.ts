@@ -12,7 +12,7 @@ import {
 import { connectHost } from "../../../lander/hosts/connect.ts";
 import { oneLine } from "../../../lander/hosts/host.ts";
 import { jobLogs } from "../../../lander/hosts/logs.ts";
-import { readingTip } from "../../../lander/workspace/read-tip.ts";
+import { readingTip } from "../../../queue/objects/read-tip.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 

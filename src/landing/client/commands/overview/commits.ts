@@ -3,12 +3,8 @@ import type { Oid } from "../../../../git/types.ts";
 import { mergeCommits } from "../../../../merge/merge-commits.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
 import { commitInfo } from "../../../../git/history/history.ts";
-import {
-  mergeOptionsAt,
-  parentsOf,
-  summaryOf,
-} from "../../../lander/integrate/provenance/commits.ts";
-import { newCommits } from "../../../lander/integrate/provenance/landed.ts";
+import { mergeOptionsAt, parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { newCommits } from "../../../integrate/provenance/landed.ts";
 import type { OpenQueue } from "../../../reports/worktrees/tasks.ts";
 import type { WorkingObjects } from "../../../queue/objects/working-objects.ts";
 import { forkOf } from "../commits/unlanded.ts";

@@ -12,7 +12,7 @@ import { pathText } from "../../../../merge/state.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { mergeOptionsAt } from "../../../lander/integrate/provenance/commits.ts";
+import { mergeOptionsAt } from "../../../integrate/provenance/commits.ts";
 import { repairMessage } from "../../submission/prepare/repair-commit.ts";
 import { reopenedTask } from "../../submission/prepare/task.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";

@@ -4,7 +4,7 @@ import { parseIdentity } from "../../../../git/objects/identity.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { pathText } from "../../../../merge/state.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { emailOf, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { emailOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { labelOf } from "../../../clone/tasks/naming.ts";
 import { isOutdated, type Position, successorOf } from "../../../clone/tasks/position.ts";
 import type { Task } from "../../../clone/tasks/task.ts";

@@ -7,11 +7,11 @@ import type { CommitReader } from "../../../../git/history/history.ts";
 import { checkGate } from "../../../../merge/gate.ts";
 import { overlay } from "../../../../merge/overlay.ts";
 import { branchConfigAt } from "../../../settings/branch-config.ts";
-import { generatorLookup } from "../../../lander/integrate/generators.ts";
-import { hasCommit, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
-import { recordedIn } from "../../../lander/integrate/provenance/headers.ts";
-import { scratchCommit } from "../../../lander/integrate/provenance/replay.ts";
-import type { Provenance } from "../../../lander/integrate/provenance/survey.ts";
+import { generatorLookup } from "../../../integrate/generators.ts";
+import { hasCommit, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { recordedIn } from "../../../integrate/provenance/headers.ts";
+import { scratchCommit } from "../../../integrate/provenance/replay.ts";
+import type { Provenance } from "../../../integrate/provenance/survey.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 
 /**

@@ -1,12 +1,8 @@
 /** Finds the title that the author of a new task meant. A lander cannot tell which message came from `submit -m`. */
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
-import { hasSkipMarker } from "../../../lander/integrate/skip-ci.ts";
-import {
-  namesWork,
-  soundsLikeRepair,
-  type TitlePreferences,
-} from "../../../lander/integrate/title.ts";
+import { hasSkipMarker } from "../../../integrate/skip-ci.ts";
+import { namesWork, soundsLikeRepair, type TitlePreferences } from "../../../integrate/title.ts";
 import { isMerge } from "../../../clone/tasks/holdings.ts";
 import { pathsOf, subjectsOf } from "../../../clone/tasks/new-work.ts";
 import { givenSubjects } from "../prepare/given-subject.ts";

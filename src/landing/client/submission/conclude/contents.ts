@@ -5,7 +5,7 @@ import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import type { ResultEntry } from "../../../queue/chain/chain.ts";
-import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 
 /** How many paths a document lists. */

@@ -7,7 +7,7 @@ import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { withWarnings } from "../../../reports/documents/documents.ts";
-import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
 import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";

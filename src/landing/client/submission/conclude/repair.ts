@@ -8,7 +8,7 @@ import { uncommittedChanges } from "../../../../git/worktree/status.ts";
 import { landingsOf } from "../../../queue/chain/early.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { readSnapshot } from "../../../queue/chain/snapshot.ts";
-import { recordedIn } from "../../../lander/integrate/provenance/headers.ts";
+import { recordedIn } from "../../../integrate/provenance/headers.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { charge, type WaitBudget } from "../../../clone/outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";

@@ -1,6 +1,6 @@
 /** Decides whether a task whose submit has failed is still what its agent wants to land. */
 import type { Repository } from "../../../../git/repository/repository.ts";
-import { changedPaths } from "../../../lander/integrate/provenance/commits.ts";
+import { changedPaths } from "../../../integrate/provenance/commits.ts";
 import { isDelayed } from "../../../clone/tasks/faults.ts";
 import { holds, isMerge, orElse } from "../../../clone/tasks/holdings.ts";
 import type { TaskStore } from "../../../clone/tasks/store.ts";

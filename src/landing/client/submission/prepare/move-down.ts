@@ -5,7 +5,7 @@
 import { spell } from "../../../../advice/spell.ts";
 import { AgentqError } from "../../../../errors.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { shortIds } from "../../../lander/integrate/earlier-work.ts";
+import { shortIds } from "../../../integrate/earlier-work.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 import { endOf } from "../../../clone/tasks/holdings.ts";
 import { union } from "../../../clone/tasks/inherit.ts";

@@ -23,7 +23,7 @@ import { mergeTrees } from "../../../../merge/merge-trees.ts";
 import { type Overlay, overlay } from "../../../../merge/overlay.ts";
 import type { Result } from "../../../queue/chain/message-schemas.ts";
 import { CONFIG_FILE, readBranchConfig } from "../../../settings/branch-config.ts";
-import { forRevert } from "../../../lander/integrate/revert-merge.ts";
+import { forRevert } from "../../../integrate/revert-merge.ts";
 import { deepenToForks } from "../../../queue/objects/deepen.ts";
 import { identityLine, signIfConfigured } from "../../../clone/working-copy/identity.ts";
 import type { Context } from "../../call/context.ts";

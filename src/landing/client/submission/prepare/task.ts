@@ -3,7 +3,7 @@ import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { printableRemote, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { rewrittenCommits } from "../../../lander/integrate/provenance/reflog.ts";
+import { rewrittenCommits } from "../../../integrate/provenance/reflog.ts";
 import { holds, orElse } from "../../../clone/tasks/holdings.ts";
 import { labelOf } from "../../../clone/tasks/naming.ts";
 import { continuesReopened } from "../../../clone/tasks/reopened.ts";

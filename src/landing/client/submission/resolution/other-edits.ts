@@ -7,7 +7,7 @@ import type { ObjectReader, Oid } from "../../../../git/types.ts";
 import { isRegular } from "../../../../merge/entry.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
 import { findResult } from "../../../queue/chain/early.ts";
-import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import type { Resolving } from "../../../clone/working-copy/switch/notes.ts";
 import type { Admission } from "../admit/types.ts";
 import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";

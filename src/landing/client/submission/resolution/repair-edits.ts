@@ -4,7 +4,7 @@ import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { isRegular } from "../../../../merge/entry.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
-import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import { isExplained } from "../../../lander/train/collisions/explained.ts";
 import type { Resolving } from "../../../clone/working-copy/switch/notes.ts";
 import type { ChangedText } from "../../../lander/workspace/changed-texts.ts";

@@ -7,7 +7,7 @@ import { AgentqError } from "../../../../errors.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import { isReadOnly } from "../../../../platform/fs/read-only.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { shortIds } from "../../../lander/integrate/earlier-work.ts";
+import { shortIds } from "../../../integrate/earlier-work.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 import { unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { union } from "../../../clone/tasks/inherit.ts";

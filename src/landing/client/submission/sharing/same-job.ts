@@ -6,7 +6,7 @@ import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { findResult } from "../../../queue/chain/early.ts";
-import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import { originalOf } from "../../../clone/tasks/alternatives.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
 import { union } from "../../../clone/tasks/inherit.ts";

@@ -19,8 +19,8 @@ import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { isOid } from "../../../../git/objects/oid.ts";
 import { removeFile } from "../../../../platform/fs/remove-file.ts";
-import { headersFor, recordedIn } from "../../../lander/integrate/provenance/headers.ts";
-import type { Replay } from "../../../lander/integrate/provenance/replay.ts";
+import { headersFor, recordedIn } from "../../../integrate/provenance/headers.ts";
+import type { Replay } from "../../../integrate/provenance/replay.ts";
 import { signIfConfigured } from "../identity.ts";
 
 /** This file in the git directory names the newest placeholder. It means nothing unless HEAD contains that commit. */
@@ -41,7 +41,7 @@ export async function leaveConflict(
   { objects, tree, stages }: Pick<Replay, "objects" | "tree" | "stages">,
   { head, onto, author, message, sources }: Unfinished,
 ): Promise<string[]> {
-  const { withStage } = await import("../../../lander/integrate/provenance/tree-edit.ts");
+  const { withStage } = await import("../../../integrate/provenance/tree-edit.ts");
   const { applyMerge } = await import("../apply-merge.ts");
   const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
   const conflict = [
@@ -90,7 +90,7 @@ export async function finishRebuild(
   if (placeholder === null || operationInProgress(repository) !== null) return null;
   const head = repository.head().oid;
   if (head === null || head === placeholder || !isAncestor(objects, placeholder, head)) return null;
-  const { newCommits } = await import("../../../lander/integrate/provenance/landed.ts");
+  const { newCommits } = await import("../../../integrate/provenance/landed.ts");
   const moved = new Map<Oid, Oid>();
   for (const oid of newCommits(objects, placeholder, head)) {
     const commit = parseCommit(objects.read(oid).data, oid);

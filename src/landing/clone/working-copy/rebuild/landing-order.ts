@@ -9,9 +9,9 @@ import type { Overlay } from "../../../../merge/overlay.ts";
 import type { MergeOptions, MergeResult } from "../../../../merge/types.ts";
 import type { TicketEntry } from "../../../queue/chain/chain.ts";
 import type { After } from "../../../queue/chain/message-schemas.ts";
-import { byNameLike, byNameOnto } from "../../../lander/integrate/by-name.ts";
-import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
-import { scratchCommit } from "../../../lander/integrate/provenance/replay.ts";
+import { byNameLike, byNameOnto } from "../../../integrate/by-name.ts";
+import { mergeOptionsAt, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { scratchCommit } from "../../../integrate/provenance/replay.ts";
 
 interface EarlyMerge {
   readonly ours: Oid;

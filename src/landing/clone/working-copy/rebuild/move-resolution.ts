@@ -7,8 +7,8 @@ import { mergeTrees } from "../../../../merge/merge-trees.ts";
 import { type Overlay, overlay } from "../../../../merge/overlay.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { MergeResult } from "../../../../merge/types.ts";
-import { byNameLike } from "../../../lander/integrate/by-name.ts";
-import { mergeOptionsAt, summaryOf } from "../../../lander/integrate/provenance/commits.ts";
+import { byNameLike } from "../../../integrate/by-name.ts";
+import { mergeOptionsAt, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { mergeInLandingOrder } from "./landing-order.ts";
 import { commitLike, type Restacking } from "./restack.ts";
 

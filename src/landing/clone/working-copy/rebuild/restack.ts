@@ -7,19 +7,11 @@ import type { Oid } from "../../../../git/types.ts";
 import { mergeCommits } from "../../../../merge/merge-commits.ts";
 import { mergeTrees } from "../../../../merge/merge-trees.ts";
 import type { Overlay } from "../../../../merge/overlay.ts";
-import {
-  mergeOptionsAt,
-  parentsOf,
-  summaryOf,
-} from "../../../lander/integrate/provenance/commits.ts";
-import { newCommits } from "../../../lander/integrate/provenance/landed.ts";
-import { splitParts } from "../../../lander/integrate/provenance/parts.ts";
-import {
-  type Replay,
-  replay,
-  type ReplayOptions,
-} from "../../../lander/integrate/provenance/replay.ts";
-import type { Classified } from "../../../lander/integrate/provenance/survey.ts";
+import { mergeOptionsAt, parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { newCommits } from "../../../integrate/provenance/landed.ts";
+import { splitParts } from "../../../integrate/provenance/parts.ts";
+import { type Replay, replay, type ReplayOptions } from "../../../integrate/provenance/replay.ts";
+import type { Classified } from "../../../integrate/provenance/survey.ts";
 import { rewritesOf, taskHistory } from "../../tasks/change.ts";
 import { holds } from "../../tasks/holdings.ts";
 import type { Task } from "../../tasks/task.ts";

@@ -1,8 +1,8 @@
 /** Finds the waiting tickets that would land work which `sync` sets aside. Agents cancel every ticket that is named. */
 import { isAncestor } from "../../../../git/history/history.ts";
 import type { Oid } from "../../../../git/types.ts";
-import type { Classified } from "../../../lander/integrate/provenance/survey.ts";
-import type { WaitingTicket } from "../../../lander/integrate/types.ts";
+import type { Classified } from "../../../integrate/provenance/survey.ts";
+import type { WaitingTicket } from "../../../integrate/types.ts";
 import type { SurveyedClone } from "../upstream.ts";
 
 /** Of a stack, only the lowest ticket is returned. `cancel` says whether those above it can still land its work. */

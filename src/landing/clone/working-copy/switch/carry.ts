@@ -2,9 +2,9 @@
 import { storeTree } from "../../../../git/objects/tree-store.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
-import { byNameAt } from "../../../lander/integrate/by-name.ts";
-import { summaryOf } from "../../../lander/integrate/provenance/commits.ts";
-import type { Replay } from "../../../lander/integrate/provenance/replay.ts";
+import { byNameAt } from "../../../integrate/by-name.ts";
+import { summaryOf } from "../../../integrate/provenance/commits.ts";
+import type { Replay } from "../../../integrate/provenance/replay.ts";
 import { commitSteps } from "../rebuild/rebuild.ts";
 import { replayOwnCommits, type Restacking, withMergedBranch } from "../rebuild/restack.ts";
 import { backupCommit } from "./switch.ts";
