@@ -21,10 +21,8 @@ export function refreshed(task: Task, event: Refreshed): Task {
   let changed: Task = { ...task, tickets };
   if (unseen.length > 0 && task.mark === "given-up") changed = { ...changed, mark: undefined };
   if (unseen.length > 0 && version) {
-    const [commits, marks] = [
-      union(task.commits, version.commits),
-      union(task.marks, version.marks),
-    ];
+    const commits = union(task.commits, version.commits);
+    const marks = union(task.marks, version.marks);
     changed = { ...changed, ...version, commits, marks, isOvertaken: true };
   }
   const isIncluded = includedTicket !== null && lastTicket(changed).ticket === includedTicket;

@@ -3,12 +3,12 @@ import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import { retryAfterMs } from "../../../git/transport/protocol/again.ts";
 import type { Oid } from "../../../git/types.ts";
 import { isContentRefusal } from "../../queue/chain/content-refusal.ts";
-import { isOfConnection } from "../../queue/chain/connection-error.ts";
+import { isOfConnection } from "../../queue/chain/passing-refusal.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
 import { recordForTicket } from "./events.ts";
 import type { TaskStore } from "./store.ts";
+import type { Fault } from "./task-event.ts";
 import {
-  type Attempt,
   isInQueue,
   lastTicket,
   type Task,
@@ -16,8 +16,6 @@ import {
   taskState,
   unlandedLine,
 } from "./task.ts";
-
-export type Fault = NonNullable<Attempt["fault"]>;
 
 const MAX_MESSAGE = 300;
 

@@ -1,6 +1,12 @@
-/** Recognises the refusals of an origin that may end by themselves. They keep their codes, which are not retryable. */
+/** Recognises the errors of an origin that may end by themselves. A refusal keeps its code, which is not retryable. */
 import { type AgentqError, isAgentqError } from "../../../errors.ts";
 import { saysTryLater } from "../../../git/transport/protocol/temporary.ts";
+
+/** A transient error of the server or the network. */
+export function isOfConnection(error: unknown): error is AgentqError {
+  const codes = ["origin-unreachable", "origin-timeout", "server-error", "protocol-error"] as const;
+  return isAgentqError(error, ...codes) && error.retryable;
+}
 
 /** Whether the origin has refused a request, and has said that it will accept it later. */
 export function isRefusedForNow(error: unknown): error is AgentqError {

@@ -126,12 +126,11 @@ export async function closeTask(
   }
   const store = tasksOf(context);
   const { worktree = null } = worktreeOf(context);
-  const ending = { by: "decision", why: describeClosing(decision) } as const;
+  const why = describeClosing(decision);
+  const event = { kind: "ended-here", key: closing, ending: { by: "decision", why } } as const;
   for (const task of findTasks(store.list(), closing.ticket)) {
     const isOwn = task.worktree === worktree && isInQueue(task, taskQueueOf(queue));
-    if (isOwn && task.shared) {
-      await store.record(task.name, { kind: "ended-here", key: closing, ending });
-    }
+    if (isOwn && task.shared) await store.record(task.name, event);
   }
   return decision;
 }

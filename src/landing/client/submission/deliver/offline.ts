@@ -4,7 +4,7 @@ import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { systemClock } from "../../../../platform/clock.ts";
 import { queueNames } from "../../../queue/chain/names.ts";
 import { documentOfQueued, withWarnings } from "../../../reports/documents/documents.ts";
-import { isOfConnection } from "../../../lander/loop/polling.ts";
+import { isOfConnection } from "../../../queue/chain/passing-refusal.ts";
 import { isForQueue, type SubmitPlace } from "../../../clone/outbox/matching.ts";
 import { save } from "../../../clone/enqueue/save.ts";
 import { createOutbox } from "../../../clone/outbox/submissions.ts";
