@@ -77,7 +77,7 @@ async function abandon(backend: QueueBackend, id: string, leaseMs: number): Prom
   await backend.dequeue("q", { owner: lookingDead(workerOwner()), leaseMs });
 }
 
-for (const jumpMs of [0, HOUR, -HOUR]) {
+for (const jumpMs of [0, -HOUR]) {
   test(
     `a worker that looks dead keeps its job while it renews (jump of ${jumpMs} ms)`,
     LONG,
@@ -119,6 +119,17 @@ for (const jumpMs of [0, HOUR, -HOUR]) {
       }),
   );
 }
+
+test(
+  "a dead worker's job returns at once when its lease has expired",
+  LONG,
+  () =>
+    withQueue(HOUR, async (backend, time) => {
+      await abandon(backend, "a", LEASE_MS);
+      assert.equal((await backend.recover("q")).length, 1);
+      assert.equal(time.now(), 0);
+    }),
+);
 
 test(
   "a dead worker's long lease does not delay the jobs of other dead workers",
