@@ -32,7 +32,9 @@ export async function run(
     onBranch: await isOnBranch(context, session, task),
     command: await commandHere(context, session, task),
   };
-  await context.report(document);
+  if (await context.report(document) && task.state === "reverted") {
+    await (await import("../tasks/reverted.ts")).noteRevertShown(context, session, task.ticket);
+  }
   return document;
 }
 

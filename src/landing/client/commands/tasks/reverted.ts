@@ -3,7 +3,7 @@
  * recorded count. Each search goes on where the last `wait` has stopped, so it reads only the new tickets.
  */
 import { isAgentqError } from "../../../../errors.ts";
-import { taskQueueOf } from "../../../clone/tasks/events.ts";
+import { noteShown, taskQueueOf } from "../../../clone/tasks/events.ts";
 import type { SharedTask } from "../../../clone/tasks/ledger/derive.ts";
 import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
 import { firstUnreadTicket, isWatched } from "../../../clone/tasks/revert-watch.ts";
@@ -17,6 +17,7 @@ import { type Queues, summarizeTask } from "../../../reports/worktrees/tasks.ts"
 import type { Context } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import { ownTasks } from "./find.ts";
 
 export interface Reverted {
   readonly task: Task;
@@ -39,8 +40,24 @@ export async function unreportedReverts(
   return (await revertsInEffect(context, view, tasks)).filter(({ task, revert }) => {
     const { seen, revertWatch } = lastTicket(task);
     const isKnown = seen && revertWatch?.known === revert.last.ticket;
-    const isOwn = findTasks(inQueue, revert.number).length > 0;
+    const isOwn = findTasks(inQueue, revert.number).some((one) => one.worktree === task.worktree);
     return revert.last.ticket >= startOf(task) && !isKnown && !isOwn;
+  });
+}
+
+/** If the landing is this worktree's, its revert is no longer news for `wait`. */
+export async function noteRevertShown(
+  context: Context,
+  view: QueueView,
+  ticket: number,
+): Promise<void> {
+  if (context.repositoryOrNull() === null) return;
+  const own = findTasks(ownTasks(context), ticket)
+    .filter((task) => isWatched(task) && isInQueue(task, taskQueueOf(view.queue)));
+  await unlessUnreadable(context, async () => {
+    for (const { task, revert } of await revertsInEffect(context, view, own)) {
+      await noteShown(tasksOf(context), task, { of: "revert", by: revert.last.ticket });
+    }
   });
 }
 

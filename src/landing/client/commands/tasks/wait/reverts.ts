@@ -9,10 +9,10 @@ import { tasksOf } from "../../../call/tasks.ts";
 import { callOn, ownTasks, queueKey } from "../find.ts";
 import { unlessUnreadable, unreportedReverts } from "../reverted.ts";
 import type { Survey } from "../survey.ts";
-import type { WaitState } from "./observe.ts";
+import { msLeft, type WaitState } from "./observe.ts";
 
 /** A `wait` with nothing else to do must not hang on an origin that does not answer. */
-const CONNECT_TIMEOUT_MS = 10_000;
+const CONNECT_MS = { least: 2000, most: 10_000 };
 
 /** Returns whether it has found any. */
 export async function noteReverts(state: WaitState): Promise<boolean> {
@@ -23,10 +23,12 @@ export async function noteReverts(state: WaitState): Promise<boolean> {
   return hasNews;
 }
 
-async function searchQueue({ context, round }: WaitState, tasks: Task[]): Promise<boolean> {
+async function searchQueue(state: WaitState, tasks: Task[]): Promise<boolean> {
+  const { context, round } = state;
+  const patience = Math.min(Math.max(msLeft(state), CONNECT_MS.least), CONNECT_MS.most);
   const newest = tasks.at(-1)!;
   const opened = round.surveys.find(({ address }) => queueKey(address) === queueKey(newest)) ??
-    await connect(context as Call<unknown>, newest);
+    await connect(context as Call<unknown>, newest, patience);
   if (opened === null) return false;
   const { call, session } = opened;
   const note = (task: Task, result: Result): Promise<unknown> =>
@@ -44,9 +46,10 @@ async function searchQueue({ context, round }: WaitState, tasks: Task[]): Promis
 async function connect(
   context: Call<unknown>,
   task: Task,
+  timeoutMs: number,
 ): Promise<Pick<Survey, "call" | "session"> | null> {
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), CONNECT_TIMEOUT_MS);
+  const timer = setTimeout(() => late.abort(), timeoutMs);
   const signal = AbortSignal.any([context.signal, late.signal]);
   const call = callOn<unknown>(Object.create(context, { signal: { value: signal } }), task);
   try {
