@@ -39,6 +39,29 @@ story(
   },
 );
 
+story("a task that was sent back does not land unchanged", async ({ ada, ben, titles }) => {
+  await ada(`save One one; ${SUBMIT}`);
+  await ben(requestChanges(0));
+  assert.match(await ada("agentq submit", 1), /must not land as it is/);
+  const text = await ada("agentq reopen 0; agentq submit", 1);
+  await ada(`${hintAfter("land it unchanged", text)}; agentq submit`);
+  assert.deepEqual(titles(), ["One"]);
+});
+
+story("a later cancel or abandon ends a task that was sent back", async ({ ada, ben }) => {
+  await ada(`save One one; ${SUBMIT}`);
+  await ben(requestChanges(0));
+  await ada("agentq wait", 1);
+  await ben("agentq cancel 0 --reason 'Drop it'");
+  assert.match(await ada("agentq wait", 1), /Drop it/);
+  assert.equal((await ada.json("reopen 0")).error.code, "task-cancelled");
+
+  await ada(`agentq start; save Two two; ${SUBMIT}`);
+  await ben(requestChanges(1));
+  await ada("agentq wait; agentq abandon 1 --keep-above; agentq wait");
+  assert.equal((await ben.json("reopen 1")).error.code, "task-cancelled");
+});
+
 story("after a plain decline, start says that it gives the task up", async ({ ada, ben }) => {
   await ada(`${REVIEW}; save One db; agentq submit`, 1);
   await ben("agentq cancel 0 --reason 'Keep the column'");

@@ -61,6 +61,12 @@ function withDerived(own: Attempt, theirs: Attempt): Attempt {
   const known = Object.entries(facts).filter(([, value]) => value !== undefined && value !== null);
   const merged: Attempt = { ...own, ...Object.fromEntries(known) };
   if (merged.closed === undefined) return merged;
+  if (own.needsChanges && theirs.closed !== undefined && !theirs.needsChanges) {
+    return withDerived(
+      { ...own, closed: undefined, needsChanges: undefined, reason: null },
+      theirs,
+    );
+  }
   // The decision only explains a cancellation that the record has already.
   const isKnown = fateOf(own) === "closed" && !own.isRevivable;
   if (own.closed !== undefined || isKnown) return { ...merged, withdrawn: own.withdrawn };

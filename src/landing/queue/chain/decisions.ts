@@ -6,7 +6,7 @@
  *                    └▶ declined
  *     any refusal ────▶ given up
  *
- * The first decision on a ticket stands, unless it only withdrew the ticket for a repair.
+ * The first decision on a ticket stands, unless it only withdrew the ticket for a repair, or requested changes.
  * decision-log.ts reads and writes the entries.
  */
 import { Buffer } from "node:buffer";
@@ -15,6 +15,7 @@ import { systemClock } from "../../../platform/clock.ts";
 import { withoutSecrets } from "../../../secrets/redactor.ts";
 import { numberOf } from "./chain.ts";
 import { type Decision, prepareDecision, readDecisions } from "./decision-log.ts";
+import { requestsChanges } from "./decision-text.ts";
 import { pushOnce } from "./push.ts";
 import { createRetry, PATIENCE_MS } from "./push-retry.ts";
 import { WITHDRAWAL } from "./reasons.ts";
@@ -36,6 +37,11 @@ export const isWithdrawal = (decision: Decision): boolean =>
 /** Whether the decision ends the ticket's task. */
 export const isClosing = (decision: Decision): decision is Closing =>
   decision.kind !== "approved" && !isWithdrawal(decision);
+
+/** Whether `later` takes the place of the decision that stands. */
+export const overrules = (later: Decision, standing: Decision): boolean =>
+  isClosing(later) &&
+  (isWithdrawal(standing) || requestsChanges(standing) && !requestsChanges(later));
 
 /** The decision on a refused ticket, if there is one. */
 export async function decisionOn(
@@ -66,7 +72,7 @@ export async function recordDecision(
   for (;;) {
     // This reading has the ticket of any approval that `snapshot` shows. A later approval fails the push.
     const standing = await decisionOn(queue, await readSnapshot(queue, signal), decision, signal);
-    if (standing && !(isWithdrawal(standing) && isClosing(decision))) return standing;
+    if (standing && !overrules(decision, standing)) return standing;
     const { update, commit } = await prepareDecision(queue, snapshot, decision, signal);
     const pushed = await pushOnce(queue, { updates: [update], commits: [commit], signal });
     if (pushed.status === "won") return decision;

@@ -4,13 +4,14 @@ import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue, worktreeOf } from "../../call/session.ts";
 import { numberOf, type ResultEntry } from "../../../queue/chain/chain.ts";
-import { describeClosing } from "../../../queue/chain/decision-text.ts";
+import { describeClosing, requestsChanges } from "../../../queue/chain/decision-text.ts";
 import {
   closeTicket,
   type Closing,
   type Decision,
   decisionOn,
   isClosing,
+  overrules,
 } from "../../../queue/chain/decisions.ts";
 import type { Follows } from "../../../queue/chain/message-schemas.ts";
 import { readSnapshot } from "../../../queue/chain/snapshot.ts";
@@ -84,17 +85,20 @@ export function mayHold(
 /**
  * A decision and a ticket go to different refs, so their pushes can cross. Each side reads the other's ref after its
  * own push, and whichever sees both cancels the ticket.
+ * @param isRepair the ticket answers a request for changes
  */
 export async function cancelIfClosed(
   context: Context,
   session: LandingSession,
   ticket: number,
   follows: Follows,
+  isRepair = false,
 ): Promise<void> {
   const { signal } = context;
   const { queue } = session;
   const snapshot = await readSnapshot(queue, signal);
   const closing = await closingOf(queue, snapshot, follows, signal);
+  if (closing && isRepair && requestsChanges(closing)) return;
   if (
     closing === null || await cancelIn(context, { ...session, snapshot }, ticket) !== "cancelled"
   ) return;
@@ -121,7 +125,8 @@ export async function closeTask(
   const by = nameOfUser(context.repositoryOrNull());
   const earlier = await decisionOn(queue, snapshot, closing, signal);
   const decision = await closeTicket(queue, snapshot, { ...closing, by }, signal);
-  if (!context.repositoryOrNull() || !isClosing(decision) || earlier && isClosing(earlier)) {
+  const isOld = earlier && isClosing(earlier) && !overrules(decision, earlier);
+  if (!context.repositoryOrNull() || !isClosing(decision) || isOld) {
     return decision;
   }
   const store = tasksOf(context);
