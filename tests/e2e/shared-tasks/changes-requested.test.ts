@@ -58,7 +58,7 @@ story("a later cancel or abandon ends a task that was sent back", async ({ ada, 
 
   await ada(`agentq start; save Two two; ${SUBMIT}`);
   await ben(requestChanges(1));
-  await ada("agentq wait; agentq abandon 1 --keep-above; agentq wait");
+  await ada(`${hintAfter("give this task up instead", await ada("agentq wait", 1))}; agentq wait`);
   assert.equal((await ben.json("reopen 1")).error.code, "task-cancelled");
 });
 
