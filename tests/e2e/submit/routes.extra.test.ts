@@ -35,7 +35,7 @@ const ROUTES = {
   },
 };
 
-const AMEND = "git rm -q stray; echo x > test; git add -A; git commit -q --amend --no-edit";
+const AMEND = "git rm -q stray; echo x > spec; git add -A; git commit -q --amend --no-edit";
 const SET_ASIDE = /agentq sync( --set-aside \w+)+/;
 const TOKEN = "ghp_" + "aB3dE5fG7hJ9kL1mN2pQ4rS6tU8vW0xY1zC3";
 
@@ -49,11 +49,11 @@ const SITUATIONS = {
     },
     stops: "needs-sync",
     repair: /agentq sync/,
-    files: ["feature", "test"],
+    files: ["feature", "spec"],
   },
   "an amend of a waiting ticket": {
     arrange: ({ ada }) => ada(`save Feature feature stray; agentq submit --no-wait; ${AMEND}`),
-    files: ["feature", "test"],
+    files: ["feature", "spec"],
   },
   "a commit made again after a soft reset": {
     arrange: ({ ada }) =>
@@ -75,7 +75,7 @@ const SITUATIONS = {
     },
     stops: "needs-sync",
     repair: /agentq sync/,
-    files: ["feature", "test"],
+    files: ["feature", "spec"],
   },
   "a rebased stack": {
     async arrange({ ada, ben }) {
@@ -197,5 +197,5 @@ test("a saved amend replaces its ticket after its worktree is gone", () =>
     );
     await offline(() => ada(`cd ~/task; ${AMEND}; agentq submit --offline --no-wait`));
     await ada("git worktree remove ~/task; (cd; agentq flush); agentq land");
-    assert.deepEqual(files(), ["feature", "test"]);
+    assert.deepEqual(files(), ["feature", "spec"]);
   }));
