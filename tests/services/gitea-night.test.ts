@@ -88,7 +88,11 @@ test(`${HOSTS} hosts land ${PROMPTS} prompts, with a dependency, a repair and a 
 
   for (const output of outputs) assert.match(output, /\n(\d+) of \1 jobs landed\n$/);
   for (
-    const event of [/api: recovered/, /An earlier attempt has submitted/, /page waits for api/]
+    const event of [
+      /api in night: recovered/,
+      /An earlier attempt has submitted/,
+      /page waits for api/,
+    ]
   ) assert.match(outputs.join(), event);
   assert.ok(hosts.every(({ home }) => !existsSync(join(home, "jobs/api"))));
   assert.equal(git(origin, "show", "main:page.txt"), "json");
