@@ -56,7 +56,7 @@ export function changedShortcutWarnings(
 function aboutCoverage(objects: ObjectReader, tree: Oid, { unchecked }: BranchConfig): string[] {
   if (unchecked === undefined) return [];
   const isUnchecked = pathMatcher(unchecked);
-  // Without a slash before its end, a pattern matches in every folder. One such as `*.md` is meant to.
+  // Without a slash before its end, a pattern matches in every folder. For `*.md`, that is intended.
   const open = new Map(
     unchecked.filter((pattern) => !/^[!*]|\/./.test(pattern))
       .map((

@@ -11,7 +11,7 @@ import { treePaths } from "../../../merge/tree-paths.ts";
 import { readText } from "./state-files.ts";
 
 const MAKEFILES = ["GNUmakefile", "makefile", "Makefile"];
-/** A file with an extension is what a target is meant to build. */
+/** A name with an extension is treated as a build output, so it is not examined. */
 const PLAIN_NAME = /^[\w-]+$/;
 const CHECK_NAMES = /^(tests?|checks?|lint|spec|e2e|bench)$/;
 /** With these options, make ignores the folder's Makefile, or runs a target whatever its age. */
@@ -71,7 +71,7 @@ export function askedTargets(
 }
 
 interface Rule {
-  /** Order-only prerequisites are left out, because they are meant to exist. */
+  /** Order-only prerequisites are left out, because make only needs them to exist. */
   readonly needs: string[];
   /** Its recipe may make a file of that name, or it has no recipe. Such a target can be rightly up to date. */
   readonly writesItself: boolean;

@@ -19,7 +19,7 @@ export function undeclaredTargets(project: Project, check: string, command: stri
     const recipes = recipesOf(files, "make");
     const isUndeclared = (name: string): boolean => {
       if (!/^[\w-]+$/.test(name) || phony.includes(name)) return false;
-      // Only a target's own recipe is skipped, and one that writes its target is meant to be.
+      // Only a target's own recipe is skipped, which is correct if that recipe writes the target.
       const own = recipes.get(name)?.split("\n").filter((line) => line.startsWith("(")) ?? [];
       return own.length > 0 && !own.some((line) => line.includes("$@"));
     };
