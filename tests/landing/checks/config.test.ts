@@ -58,7 +58,7 @@ test("0.10 and 0.11 follow 0.9, and an upgrade leaves only the newest level as i
   for (const requires of ["0.9", "0.9.99", "0.10", "0.10.0", "0.11"]) {
     assert.ok(requiresAtLeast(parse({ verify, requires }), "0.9"), requires);
   }
-  for (const requires of ["0.13", "0.13.0"]) {
+  for (const requires of ["0.13", "0.13.0", "0.13.99", "0.14", "0.14.0"]) {
     const text = JSON.stringify({ verify, requires });
     assert.equal(upgradeSettings(text).text, text);
   }
@@ -67,7 +67,7 @@ test("0.10 and 0.11 follow 0.9, and an upgrade leaves only the newest level as i
     const { text } = upgradeSettings(JSON.stringify({ verify, requires }));
     assert.equal(JSON.parse(text).requires, "0.13");
   }
-  for (const requires of ["0.13.99", "0.20", "1"]) {
+  for (const requires of ["0.14.99", "0.20", "1"]) {
     assert.throws(() => parse({ verify, requires }), /requires agentq [\d.]+ or later/);
   }
   assert.throws(() => parse({ verify, requires: 0.10 }), /not a version in quotes/);
