@@ -19,6 +19,7 @@ export const RELEASED_COMMITS = {
   "0.10.0": "ae181677b6c452e0228f202f8483ffd1cc05eab9",
   "0.11.0": "4b0fbb640865950f726d351caed806ec99d105d5",
   "0.12.0": "565d6ed56dc22b8e6f6a4674c869108a9d1bc071",
+  "0.13.0": "8806f79ddf88d20c47304e1aeeb11e5ed30c5864",
 };
 
 const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';

@@ -1,12 +1,15 @@
 /** Released binaries and this version in one queue. */
 import assert from "node:assert/strict";
+import { symlinkSync } from "node:fs";
+import { join } from "node:path";
+import { installingProject } from "../e2e/checks/installing.ts";
 import { agentCommit, makeAgent, run, runJson } from "../e2e/harness/agent.ts";
 import { results } from "../e2e/harness/chains.ts";
 import { makeOrigin, pushOutside } from "../e2e/harness/origin.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { git } from "../helpers/git.ts";
 import { releasedBinary } from "../helpers/released.ts";
-import { sample, size } from "../helpers/size.ts";
+import { size } from "../helpers/size.ts";
 
 function fleet(verify, contents) {
   const settings = { verify, parallel: 4, batch: 8, method: "squash" };
@@ -16,9 +19,20 @@ function fleet(verify, contents) {
   return { origin, agents, old: { binary: releasedBinary() } };
 }
 
-const OLDER = ["0.2.0", "0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0", "0.9.0", "0.10.0", "0.11.0"];
+const OLDER = [
+  "0.2.0",
+  "0.4.0",
+  "0.5.0",
+  "0.6.0",
+  "0.7.0",
+  "0.8.0",
+  "0.9.0",
+  "0.10.0",
+  "0.11.0",
+  "0.12.0",
+];
 
-for (const version of [...size(["0.5.0"], OLDER), "0.12.0"]) {
+for (const version of [...size(["0.5.0"], OLDER), "0.13.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -46,10 +60,10 @@ scenario(
   },
 );
 
-const SHARED_LEVELS = [...size([], [["0.9", "0.9.0"], ["0.9", "0.10.0"], ["0.11", "0.11.0"]]), [
-  "0.12",
-  "0.12.0",
-]];
+const SHARED_LEVELS = [
+  ...size([], [["0.9", "0.9.0"], ["0.9", "0.10.0"], ["0.11", "0.11.0"], ["0.12", "0.12.0"]]),
+  ["0.13", "0.13.0"],
+];
 
 for (const [level, version] of SHARED_LEVELS) {
   scenario(`at level ${level}, ${version} and this version finish each other's tasks`, async () => {
@@ -74,22 +88,49 @@ for (const [level, version] of SHARED_LEVELS) {
   });
 }
 
-scenario("0.12.0 and this version finish each other's jobs in the origin", async () => {
-  const origin = makeOrigin();
-  const agent = makeAgent(origin);
-  const old = { binary: releasedBinary("0.12.0") };
-  const queue = (version, ...args: string[]) =>
-    runJson(agent, ["queue", ...args, "--backend", "origin:"], 0, version);
+for (const version of [...size([], ["0.12.0"]), "0.13.0"]) {
+  scenario(`${version} and this version finish each other's jobs in the origin`, async () => {
+    const origin = makeOrigin();
+    const agent = makeAgent(origin);
+    const old = { binary: releasedBinary(version) };
+    const queue = (options, ...args: string[]) =>
+      runJson(agent, ["queue", ...args, "--backend", "origin:"], 0, options);
 
-  await queue({}, "create", "jobs");
-  for (const [id, producer, consumer] of [["old", old, {}], ["new", {}, old]]) {
-    await queue(producer, "enqueue", "jobs", `${id} data`, "--id", id);
-    assert.equal((await queue(consumer, "dequeue", "jobs", "--owner", "ada")).data, `${id} data`);
-    await queue(producer, "ack", "jobs", id, "--owner", "ada");
-  }
-  const { pending, processing } = await queue(old, "status", "jobs");
-  assert.deepEqual([pending, processing], [0, 0]);
-});
+    await queue({}, "create", "jobs");
+    for (const [id, producer, consumer] of [["old", old, {}], ["new", {}, old]]) {
+      await queue(producer, "enqueue", "jobs", `${id} data`, "--id", id);
+      assert.equal((await queue(consumer, "dequeue", "jobs", "--owner", "ada")).data, `${id} data`);
+      await queue(producer, "ack", "jobs", id, "--owner", "ada");
+    }
+    const { pending, processing } = await queue(old, "status", "jobs");
+    assert.deepEqual([pending, processing], [0, 0]);
+  });
+}
+
+// Unlike 0.13.0, this version ignores the ".git" of a URL when it names a pool of checkouts. Neither reads the other's
+// record of a setup, so in a shared checkout each change of version installs again.
+for (
+  const [where, suffix, expected] of [
+    ["each has a checkout", ".git", [1, 2, 2, 2, 3, 4]],
+    ["they share a checkout", "", [1, 2, 2, 3, 4, 5]],
+  ]
+) {
+  scenario(`an installation of 0.13.0 costs one more, where ${where}`, async () => {
+    const { origin, shared, clone, submit, installs } = installingProject();
+    const [agent, old] = [clone(), { binary: releasedBinary("0.13.0") }];
+    const url = join(shared, `app${suffix}`);
+    symlinkSync(origin.dir, url);
+    git(agent.dir, "config", "remote.origin.url", url);
+    const update = { "package-lock.json": "2" };
+    const counts = [];
+    for (const [version, files] of [[old], [{}], [{}], [old], [old, update], [{}]]) {
+      const { status, stderr } = await submit(agent, files, version);
+      assert.equal(status, 0, stderr);
+      counts.push(installs());
+    }
+    assert.deepEqual(counts, expected);
+  });
+}
 
 const TOO_OLD = [
   ["0.5", "0.4.0"],
@@ -101,9 +142,10 @@ const TOO_OLD = [
   ["0.11", "0.10.0"],
   ["0.12", "0.11.0"],
   ["0.13", "0.12.0"],
+  ["0.14", "0.13.0"],
 ];
 
-for (const [requires, version] of [...sample(TOO_OLD.slice(0, -1), 6), TOO_OLD.at(-1)]) {
+for (const [requires, version] of [...size([TOO_OLD[0]], TOO_OLD.slice(0, -1)), TOO_OLD.at(-1)]) {
   scenario(
     `where ${requires} is required, ${version} queues and reads results but lands nothing`,
     async () => {

@@ -148,10 +148,12 @@ const RELEASES: Baseline[] = [
   { previous: "0.9.0", release: "0.10.0" },
   { previous: "0.10.0", release: "0.11.0" },
   { previous: "0.11.0", release: "0.12.0" },
+  { previous: "0.12.0", release: "0.13.0" },
 ];
 const OLDER = RELEASES.slice(0, -1);
 const BASELINES = [
-  ...sample(OLDER, OLDER.length),
+  // Other tests build 0.6.0 too.
+  ...size(OLDER.filter(({ release }) => release === "0.6.0"), OLDER),
   RELEASES.at(-1),
   ...size([], [{ ...RELEASES.at(-1), withoutSettings: true }]),
 ];

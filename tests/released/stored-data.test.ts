@@ -358,6 +358,18 @@ for (const [name, first, task] of [["probes", "0.11.0", 1], ["early-probes", "0.
   });
 }
 
+since("0.13.0")(
+  "containers: stats count them as one machine, and the waiting task lands",
+  (version) => {
+    const { dir, json } = unpack(`${version}/containers`);
+    const remote = ["--remote", "/mnt/origin.git"];
+    const { machines, containers } = json(["stats", ...remote]).timeToLand;
+    assert.deepEqual([machines, containers], [1, 2]);
+    assert.equal(json(["wait", "2", ...remote]).outcome, "landed");
+    assert.ok(filesOfMain(join(dir, "origin.git")).includes("waiting.txt"));
+  },
+);
+
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {
   const { dir } = unpack(`${version}/labels`);
   const repo = await startFake(github);

@@ -2,9 +2,9 @@
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
  * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0),
  * ea6c0734 (0.6.0), feb46023 (0.7.0), defb6e5c (0.8.0), 405dcfdd (0.9.0), ae181677 (0.10.0),
- * 4b0fbb64 (0.11.0) and 565d6ed5 (0.12.0). Never write them again to make a test pass.
+ * 4b0fbb64 (0.11.0), 565d6ed5 (0.12.0) and 8806f79d (0.13.0). Never write them again to make a test pass.
  *
- *   git worktree add ../released 565d6ed5 && ../released/compile.sh
+ *   git worktree add ../released 8806f79d && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -293,6 +293,23 @@ function writeEarlyProbes(): void {
   archive("early-probes", dir, "origin.git");
 }
 
+/**
+ * Two containers of one host, which have a state directory each, landed a task. A third task waits. The tickets and
+ * the results name the host's kernel.
+ */
+function writeContainers(): void {
+  const settings = { requires: "0.13", verify: ["true"], parallel: 8, method: "squash" };
+  const { dir, submit } = landingPlace({ "agentq.json": JSON.stringify(settings) });
+  for (const name of ["one", "two"]) {
+    submit({ [`${name}.txt`]: `${name}\n` }, ["--state", `/mnt/${name}`]);
+  }
+  submit({ "waiting.txt": "waiting\n" }, ["--no-wait"]);
+  for (const chain of ["queue", "done"]) {
+    assert.match(git(join(dir, "origin.git"), "log", "-1", `refs/weave/main/${chain}`), /"kernel"/);
+  }
+  archive("containers", dir, "origin.git");
+}
+
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
 async function writeLabels(): Promise<void> {
   const repo = await startFake(github);
@@ -360,6 +377,7 @@ writeFileSync(fixture("surface.txt"), formatSurface(await surfaceOf(checkout, bi
 writeFailures();
 writeProbes();
 writeEarlyProbes();
+writeContainers();
 writeChains("chains", "sha1");
 writeChains("sha256", "sha256");
 writeTaskNotes();

@@ -29,8 +29,8 @@ for (
     "0.4.0",
     "0.5.0",
     ...sample(["0.6.0", "0.7.0", "0.8.0"], 3),
-    ...size([], ["0.9.0", "0.10.0", "0.11.0"]),
-    "0.12.0",
+    ...size([], ["0.9.0", "0.10.0", "0.11.0", "0.12.0"]),
+    "0.13.0",
   ]
 ) {
   scenario(`the files of ${version} become today's, and land`, async () => {
@@ -39,7 +39,8 @@ for (
     await runJson(agent, ["init"], 0, old);
     await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
     const { stdout } = await run(agent, ["init", "--upgrade"]);
-    assert.match(stdout, /^\+ {2}"requires": "0.13",$[^]*run agentq init --upgrade --apply\n$/m);
+    const raisesLevel = /^\+ {2}"requires": "0.13",$[^]*run agentq init --upgrade --apply\n$/m;
+    assert.match(stdout, version === "0.13.0" ? /^There is nothing to upgrade/ : raisesLevel);
     assert.equal(git(agent.dir, "status", "-s"), "");
     await runJson(agent, APPLY);
     const expected = initialSettings({ verify: [{ run: "make test" }] }, null, false);
@@ -47,6 +48,7 @@ for (
     assert.deepEqual(JSON.parse(read(agent, "agentq.json")), expected);
     assert.deepEqual([read(agent, "AGENTS.md"), read(agent, SKILL_FILE)], [AGENTS_SECTION, SKILL]);
     assert.equal((await run(agent, APPLY)).stdout, "There is nothing to upgrade.\n");
+    write(agent.dir, "work", "work\n");
     assert.equal((await runJson(agent, ["submit", "-m", "Upgrade agentq"])).outcome, "landed");
   });
 }
@@ -118,14 +120,16 @@ for (
     "0.8.0",
     "0.9.0",
     "0.10.0",
-    ...size([], ["0.11.0"]),
-    "0.12.0",
+    ...size([], ["0.11.0", "0.12.0"]),
+    "0.13.0",
   ]
 ) {
   scenario(
     `the instructions of ${version} for approvals and labels stay of their kind`,
     async () => {
-      const folder = join(releasedFiles(version, ["src", "package.json"]), "src/landing/setup");
+      const setup = join(releasedFiles(version, ["src", "package.json"]), "src/landing/setup");
+      // Up to 0.12, the texts were one folder higher.
+      const folder = fs.existsSync(`${setup}/instructions.ts`) ? setup : `${setup}/init`;
       const old = {
         ...await import(`${folder}/instructions.ts`),
         ...await import(`${folder}/workflow.ts`),
