@@ -20,7 +20,13 @@ import { installFromCondaForge } from "./test/conda.ts";
 import { installCommand, installDebianPackages, isMissing, packagesOf } from "./test/debian.ts";
 import { checkJob, type Job, type Outcome, testJob, type TestOptions } from "./test/jobs.ts";
 import { idleMilliseconds, runInLanes } from "./test/lanes.ts";
-import { isRepeat, plan, type PlannedTest, STATIC_CHECKS } from "./test/plan.ts";
+import {
+  isRepeat,
+  LONG_STATIC_CHECKS,
+  plan,
+  type PlannedTest,
+  STATIC_CHECKS,
+} from "./test/plan.ts";
 import { scratchRoot } from "./test/scratch.ts";
 import { LEFT_OUT, suiteOf } from "./test/suites.ts";
 import { recordTime } from "./test/times.ts";
@@ -144,7 +150,9 @@ async function main(): Promise<void> {
   const server = await compileServer(tests);
   const builds = totals.passed + totals.failed;
 
-  const checks = positionals.length > 0 || name || skipQuick ? [] : Object.entries(STATIC_CHECKS);
+  const checks = positionals.length > 0 || name || skipQuick
+    ? []
+    : Object.entries(long ? LONG_STATIC_CHECKS : STATIC_CHECKS);
   let finished = 0;
   const progress = () => `[${++finished}/${checks.length + tests.length}] `;
   const jobs = [
