@@ -4,6 +4,7 @@ import { agentCommit, runJson } from "../e2e/harness/agent.ts";
 import { doctor } from "../e2e/harness/doctor.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { commit, git } from "../helpers/git.ts";
+import { LONG } from "../helpers/size.ts";
 import {
   agentOf,
   type Ci,
@@ -47,6 +48,9 @@ export function hostedLandings(host: string, create: () => Promise<HostedReposit
     assert.ok(report.includes(`ci: failed ${jobUrl("ci")}`), report);
     await assertSettled(repo, ci);
   });
+
+  // Gitea's approvals are also in the contract and in stories.ts.
+  if (!LONG && host === "Gitea") return;
 
   test("submit --pr lands approved pull requests past an unapproved one", async (repo, ci) => {
     const owner = seed(repo, { batch: 8, parallel: 4 });

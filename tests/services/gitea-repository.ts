@@ -4,9 +4,10 @@ import http from "node:http";
 import { join } from "node:path";
 import { type Exchange, serveGit } from "../git/transport-http/server.ts";
 import { tempDir } from "../helpers/git.ts";
+import { LONG } from "../helpers/size.ts";
 import type { HostedRepository, Pull } from "../hosts/hosted-repository.ts";
 import { giteaOwner } from "../hosts/owners/gitea.ts";
-import type { Gitea } from "./gitea.ts";
+import { type Gitea, loginOf, PASSWORD } from "./gitea.ts";
 
 export interface GiteaRepository extends HostedRepository {
   /** Calls the API as the owner. `path` is below the repository. */
@@ -36,8 +37,16 @@ export function giteaRepositories(gitea: Gitea): () => Promise<GiteaRepository> 
     "write:repository,write:issue",
     "read:repository",
   );
-  const forward: GiteaRepository["forward"] = ({ method, url, headers, body }) =>
+  /** At the quick size, the agent's fetches log in by password. Its pushes and API calls always have the token. */
+  function withCheapLogin({ url, headers }: Exchange): Exchange["headers"] {
+    const isOwnFetch = url.endsWith("git-upload-pack") &&
+      headers.authorization === `Basic ${btoa(`agent:${token}`)}`;
+    return isOwnFetch && !LONG ? { ...headers, authorization: loginOf("agent") } : headers;
+  }
+  const forward: GiteaRepository["forward"] = (exchange) =>
     new Promise((resolve, reject) => {
+      const { method, url, body } = exchange;
+      const headers = withCheapLogin(exchange);
       http.request(new URL(url, gitea.http), { method, headers }, resolve).on("error", reject)
         .end(body);
     });
@@ -64,7 +73,7 @@ export function giteaRepositories(gitea: Gitea): () => Promise<GiteaRepository> 
       dir,
       url: urlWith(token),
       readOnlyUrl: urlWith(readToken),
-      ownerUrl: `${gitea.http.replace("//", `//ada:${gitea.token}@`)}/${name}.git`,
+      ownerUrl: `${gitea.http.replace("//", `//ada:${PASSWORD}@`)}/${name}.git`,
       server,
       api,
       forward,

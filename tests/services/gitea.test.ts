@@ -44,6 +44,8 @@ const agentOf = (origin: TestOrigin, env: Record<string, string>) =>
   makeAgent(origin, { env: { AGENTQ_LEASE_TTL: "60", AGENTQ_POLL: "1", ...env } });
 
 for (const [way, { base, env }] of Object.entries(WAYS)) {
+  // At the quick size, the test of LFS lands with the ssh program.
+  if (!LONG && way === "ssh") continue;
   // Over ssh, each request starts Gitea again.
   const numbers = LONG || way === "http" ? [0, 1, 2] : [0, 1];
   scenario(`${numbers.length} agents at once land once each over ${way}`, async () => {

@@ -7,6 +7,11 @@ import process from "node:process";
 import { freePort, makeKey, startOn } from "../helpers/git-servers.ts";
 import { gitEnv, tempDir } from "../helpers/git.ts";
 
+/** Gitea hashes a token 10,000 times for each request. Every account also has this password, whose hash is cheap. */
+export const PASSWORD = "password-of-a-test";
+
+export const loginOf = (name: string): string => `Basic ${btoa(`${name}:${PASSWORD}`)}`;
+
 export interface Gitea {
   /** Both end with the owner's name: `/NAME.git` follows. */
   readonly http: string;
@@ -60,6 +65,7 @@ ROOT = ${dir}/repositories
 PATH = ${ownGit && existsSync(sibling) ? sibling : "git"}
 [security]
 INSTALL_LOCK = true
+PASSWORD_HASH_ALGO = pbkdf2$1$50
 [i18n]
 LANGS = en-US
 NAMES = English
@@ -91,7 +97,7 @@ ENABLED = false
   const addUser: Gitea["addUser"] = (name, ...scopes) => {
     const user = `--username ${name}`;
     gitea(
-      `admin user create ${user} --email ${name}@example.com --random-password --must-change-password=false`,
+      `admin user create ${user} --email ${name}@example.com --password ${PASSWORD} --must-change-password=false`,
     );
     return scopes.map((scope) =>
       gitea(`admin user generate-access-token ${user} -t ${scope} --scopes ${scope} --raw`).slice(
@@ -104,10 +110,11 @@ ENABLED = false
     configure(port);
     return ["env", [...command, "web"]];
   });
-  const api: Gitea["api"] = async (method, path, body, as = token) => {
+  const api: Gitea["api"] = async (method, path, body, as) => {
+    const authorization = as ? `token ${as}` : loginOf("ada");
     const answer = await fetch(`http://127.0.0.1:${port}/api/v1${path}`, {
       method,
-      headers: { authorization: `token ${as}`, "content-type": "application/json" },
+      headers: { authorization, "content-type": "application/json" },
       body: JSON.stringify(body),
     });
     const text = await answer.text();
