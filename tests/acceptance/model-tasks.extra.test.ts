@@ -21,14 +21,23 @@ const REPAIRS = {
     `ben submit append, ada submit append offers=1, ada submit, ada landOne, ada reopen`,
 };
 
-const STORIES = {
-  ...REPAIRS,
+/** Further orders of the steps that tests/e2e/feedback/ and tests/e2e/shared-tasks/ take one by one. */
+const RESOLUTIONS = {
   "a resolution meets the colleague's next task":
     `ben submit append, ada submit append offers=1 meanwhile=submit, ada landOne, ada submit`,
-  "git pulls after wait was killed while it moved the clone":
-    "ben submit append, ada land, ben wait kills=13, ada sync, ada submit append 3, ben pull 2",
   "a resolved task is replayed on its repaired parent":
     "ben submit append, ada submit bug, ada submit append offers=1, ada land",
+  "a task is cancelled while its conflict is being resolved":
+    "ben submit append 3, ada submit append meanwhile=cancel",
+  "a task conflicts while the next one is being edited":
+    "ben submit append, ada submit append, ada edit append",
+  "the lower of two tasks conflicts": "ben submit append, ada submit append, ada submit",
+};
+
+const STORIES = {
+  ...Object.fromEntries([REPAIRS, RESOLUTIONS].flatMap((rows) => sample(Object.entries(rows), 5))),
+  "git pulls after wait was killed while it moved the clone":
+    "ben submit append, ada land, ben wait kills=13, ada sync, ada submit append 3, ben pull 2",
   "new work is stacked two tasks above a cancelled one":
     `ben submit append, ada submit append, ada submit append, ada land, ada cancel 1, ada submit append`,
   "new work is stacked on a refused task and a cancelled one":
@@ -36,11 +45,6 @@ const STORIES = {
   "a task conflicts above a waiting repair, whose parent has landed as a resolution":
     `ben submit append, ada submit append offers=1 meanwhile=landOne, ada submit,
     ada reopen route 2 meanwhile=submit, ada submit append meanwhile=landOne`,
-  "a task is cancelled while its conflict is being resolved":
-    "ben submit append 3, ada submit append meanwhile=cancel",
-  "a task conflicts while the next one is being edited":
-    "ben submit append, ada submit append, ada edit append",
-  "the lower of two tasks conflicts": "ben submit append, ada submit append, ada submit",
   "a draft builds on a task that is given up": "ada submit append, ada edit append, ada abandon",
 };
 

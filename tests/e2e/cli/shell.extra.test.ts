@@ -1,6 +1,7 @@
 /** Machines whose PATH has no shell, or that have none at all. */
 import assert from "node:assert/strict";
 import { contained } from "../../helpers/containers.ts";
+import { LONG } from "../../helpers/size.ts";
 import { makeAgent, runJson } from "../harness/agent.ts";
 import { doctor, named } from "../harness/doctor.ts";
 import { WITH_GIT } from "../harness/lfs.ts";
@@ -12,7 +13,8 @@ for (const PATH of ["/nowhere", "/bin"]) {
   scenario(`checks run with PATH=${PATH}`, async () => {
     const a = makeAgent(makeOrigin(), { env: { PATH } });
     assert.match((await doctor(a)).of("shell").message, /with \/bin\/sh/);
-    assert.equal((await runJson(a, ["demo"])).good, true);
+    // Many other tests run their checks with /bin on the PATH.
+    if (LONG || PATH !== "/bin") assert.equal((await runJson(a, ["demo"])).good, true);
   });
 }
 

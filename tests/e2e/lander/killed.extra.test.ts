@@ -35,6 +35,7 @@ import {
   verifyCommand,
 } from "../harness/origin.ts";
 import { scenario, sleep } from "../harness/scenario.ts";
+import { onlyWithInit } from "../harness/settings.ts";
 import { overBoth, overOne } from "../harness/transports.ts";
 
 const SHORT = { AGENTQ_LEASE_TTL: "1" };
@@ -79,7 +80,7 @@ overOne("https", "SIGKILL while verifying: another lander lands the ticket", asy
   gate.open();
 });
 
-overOne(
+onlyWithInit(overOne)(
   "disk",
   "SIGKILL while verifying: a lander with the same state directory takes over at once",
   async (make) => {
@@ -103,7 +104,7 @@ overOne(
   },
 );
 
-scenario(
+onlyWithInit(scenario)(
   "SIGKILL while verifying: repeated short waits add up to the lease ttl and take over",
   async () => {
     const gate = makeGate();
@@ -125,7 +126,7 @@ scenario(
   },
 );
 
-scenario(
+onlyWithInit(scenario)(
   "SIGKILL while verifying: the same clone lands the ticket while the orphaned check still runs",
   async () => {
     const gate = makeGate();
@@ -172,7 +173,7 @@ overOne(
   },
 );
 
-overBoth(
+onlyWithInit(overBoth)(
   "SIGKILL while taking the lock and just after: another lander lands the ticket",
   async (make, transport) => {
     const quick = transport === "disk" ? "post-update" : "pre-receive";
@@ -192,7 +193,7 @@ overBoth(
 );
 
 for (const state of ["prepared", "committed"]) {
-  scenario(
+  onlyWithInit(scenario)(
     `SIGKILL in the reference transaction (${state}) on disk: no lock file wedges the queue`,
     async () => {
       const gate = makeGate();
@@ -261,7 +262,7 @@ scenario(
   },
 );
 
-scenario(
+onlyWithInit(scenario)(
   "SIGKILL at every durable system call of a submit: the rerun makes no second ticket",
   async () => {
     const probe = makeOrigin();
@@ -350,7 +351,7 @@ overOne(
   },
 );
 
-scenario(
+onlyWithInit(scenario)(
   "SIGSTOP while holding the origin's ref locks: the locks are not broken and both tickets land",
   async () => {
     const gate = makeGate();
@@ -420,22 +421,26 @@ overOne(
   },
 );
 
-overOne("https", "several submits that compete for a stale lock all land", async (make) => {
-  const gate = makeGate();
-  const { origin, lander } = await queued(make, gate.shell);
-  const running = start(lander, ["land"]);
-  await gate.reached();
-  running.kill("SIGKILL");
-  await running.done;
-  const waiters = [1, 2, 3].map(() => makeAgent(origin, { env: SHORT }));
-  const runs = await Promise.all(waiters.map((agent, i) => {
-    agentCommit(agent, { [`w${i}`]: `${i}\n` });
-    return run(agent, ["submit", "--json", "--verify-cmd", verifyCommand(origin)]);
-  }));
-  gate.open();
-  for (const result of runs) assert.equal(result.status, 0, result.stdout + result.stderr);
-  checkLaws(origin, { killed: true });
-});
+onlyWithInit(overOne)(
+  "https",
+  "several submits that compete for a stale lock all land",
+  async (make) => {
+    const gate = makeGate();
+    const { origin, lander } = await queued(make, gate.shell);
+    const running = start(lander, ["land"]);
+    await gate.reached();
+    running.kill("SIGKILL");
+    await running.done;
+    const waiters = [1, 2, 3].map(() => makeAgent(origin, { env: SHORT }));
+    const runs = await Promise.all(waiters.map((agent, i) => {
+      agentCommit(agent, { [`w${i}`]: `${i}\n` });
+      return run(agent, ["submit", "--json", "--verify-cmd", verifyCommand(origin)]);
+    }));
+    gate.open();
+    for (const result of runs) assert.equal(result.status, 0, result.stdout + result.stderr);
+    checkLaws(origin, { killed: true });
+  },
+);
 
 scenario("SIGINT and SIGTERM release the lock and exit 130 and 143", async () => {
   for (const [signal, status] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
@@ -455,7 +460,7 @@ scenario("SIGINT and SIGTERM release the lock and exit 130 and 143", async () =>
   }
 });
 
-scenario("a ticket lands with no git on PATH", async () => {
+onlyWithInit(scenario)("a ticket lands with no git on PATH", async () => {
   assert.ok(!readdirSync(toolPath()).some((name) => name.startsWith("git")));
   const origin = makeOrigin();
   const agent = makeAgent(origin);

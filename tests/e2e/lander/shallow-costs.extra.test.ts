@@ -13,7 +13,7 @@ import { results } from "../harness/chains.ts";
 import { type Counted, serveCounted, type Wire } from "../harness/counted.ts";
 import { makeOrigin, pushOutside, SHARED_FILE, type TestOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
-import { sampleWithInit, WITH_INIT } from "../harness/settings.ts";
+import { onlyWithInit, sampleWithInit, WITH_INIT } from "../harness/settings.ts";
 
 const env = { AGENTQ_LEASE_TTL: "60", PATH: "/usr/bin:/bin" };
 const SHALLOW = { env, clone: ["--depth=1"] };
@@ -111,7 +111,7 @@ scenario(
     }),
 );
 
-scenario(
+onlyWithInit(scenario)(
   "old files cost about as much as a full fetch, and later ones come as deltas",
   () =>
     served("git://", async (origin, server) => {
@@ -140,7 +140,7 @@ scenario(
     }),
 );
 
-scenario("a check without credentials reads old files", async () => {
+onlyWithInit(scenario)("a check without credentials reads old files", async () => {
   const origin = heavyOrigin();
   promiseOldFiles(origin);
   const server = await serveGit(dirname(origin.dir), { basic: "x-access-token:SECRET123" });
@@ -157,7 +157,7 @@ scenario("a check without credentials reads old files", async () => {
   }
 });
 
-scenario(
+onlyWithInit(scenario)(
   "a check in a sandbox without network reads old files",
   () =>
     served("http", async (origin) => {
@@ -172,7 +172,7 @@ scenario(
 for (
   const [wire, filters] of [["git://", true], ["http", false], ["http, protocol 0", false]] as const
 ) {
-  scenario(
+  onlyWithInit(scenario)(
     `doctor reads agentq.json from a shallow clone that is behind [${wire}]`,
     () =>
       served(wire, async (origin, server) => {
@@ -190,7 +190,7 @@ for (
   );
 }
 
-scenario(
+onlyWithInit(scenario)(
   "a shallow clone that is behind doesn't download what it has just pushed",
   () =>
     served("http", async (origin, server) => {

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { cpSync, renameSync, rmSync } from "node:fs";
 import { git } from "../../helpers/git.ts";
 import { releasedBinary } from "../../helpers/released.ts";
-import { size } from "../../helpers/size.ts";
+import { sample, size } from "../../helpers/size.ts";
 import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { countCalls, DURABLE_CALLS, killAtCall, makeGate, spread } from "../harness/faults.ts";
 import { allRefs, installHooks } from "../harness/origin.ts";
@@ -171,7 +171,7 @@ scenario("killing purge at any point loses no ticket", async () => {
   const { made } = await countCalls(world.owner, ["purge", "--apply"], DURABLE_CALLS);
   const renames = made.filter(({ call }) => call.startsWith("rename"));
   assert.ok(renames.length >= 3);
-  for (const at of new Set([...renames, ...spread(made, 3)])) {
+  for (const at of new Set([...sample(renames, 3), ...spread(made, 3)])) {
     world.restore();
     const { status } = await killAtCall(world.owner, ["purge", "--apply"], at);
     assert.notEqual(status, 0);
@@ -183,7 +183,7 @@ scenario("an origin that crashed after some of the refs loses no ticket", async 
   const world = await readyToPurge();
   const { origin, owner } = world;
   const { refs } = await runJson(owner, ["purge"]);
-  for (const ref of refs) {
+  for (const ref of sample(refs, 2)) {
     world.restore();
     const old = git(origin.dir, "rev-parse", ref);
     await runJson(owner, ["purge", "--apply"]);

@@ -6,12 +6,17 @@ import process from "node:process";
 import { rejectPush } from "../../git/transport-http/rejection.ts";
 import { git, tempDir } from "../../helpers/git.ts";
 import { needs } from "../../helpers/groups.ts";
+import { size } from "../../helpers/size.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { processesOf } from "../harness/waiters.ts";
 import { isPush, withWorld } from "../submit/world.ts";
 
 const NIGHT = join(import.meta.dirname, "../../../examples/night/night.sh");
-const JOBS = Array.from({ length: 20 }, (_, index) => index + 1);
+/** The quick size has each job that AGENT treats specially, and each fate of CONTAINER. */
+const JOBS = size(
+  [1, 2, 3, 4, 5, 6, 7, 10, 11, 13, 14, 18],
+  Array.from({ length: 20 }, (_, index) => index + 1),
+);
 const [IDLE, HOPELESS, EDITS_AFTER_SUBMIT] = [10, 13, 18];
 
 /**
@@ -86,7 +91,7 @@ scenario("a night lands every job that can pass exactly once, and names the othe
       `job-${IDLE} dead-letter`,
       `job-${HOPELESS} failed (task ${number})`,
       `job-${EDITS_AFTER_SUBMIT} dead-letter`,
-      "17 of 20 jobs landed, 2 dead-letter, 1 failed",
+      `${JOBS.length - 3} of ${JOBS.length} jobs landed, 2 dead-letter, 1 failed`,
     ], text);
     assert.doesNotMatch(text, /stopped by SIGTERM/);
     assert.match(await ada("agentq log -n 100"), /merge refused/);
@@ -131,7 +136,7 @@ scenario(
         ${urgent}
         agentq queue enqueue night-urgent 'Late\nAfter: first' --id late
         agentq queue enqueue night-urgent Idle --id idle
-        AGENTQ_VERBOSE=1 NIGHT_POLL_SECONDS=1 ${NIGHT} 2>&1`,
+        AGENTQ_VERBOSE=1 NIGHT_POLL_SECONDS=4 ${NIGHT} 2>&1`,
         1,
       );
       assert.deepEqual(

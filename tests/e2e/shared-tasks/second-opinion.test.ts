@@ -1,5 +1,6 @@
 /** One machine's word does not strand everybody, and two machines settle it. */
 import assert from "node:assert/strict";
+import { sample } from "../../helpers/size.ts";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
 import { container, needsIn, SUBMIT } from "./steps.ts";
@@ -8,7 +9,7 @@ const story = (name, body) => scenario(name, () => withWorld(body));
 /** With this variable, make stops before it builds. */
 const ODD = "export MAKEFLAGS=--question AGENTQ_LEASE_TTL=2";
 
-for (const command of ["land", "wait", "wait --all"]) {
+for (const command of ["land", ...sample(["wait", "wait --all"], 2)]) {
   story(`a healthy ${command} lands what an odd machine refused`, async ({ ada, ben, files }) => {
     await ada(`save First first; agentq submit; save One one; ${SUBMIT}`);
     const refusal = await ben(`${ODD}; git pull -q; save Two two; agentq submit`, 1);

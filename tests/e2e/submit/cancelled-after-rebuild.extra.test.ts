@@ -1,6 +1,7 @@
 /** A rebuild gives the commits of a waiting ticket new ids. If that ticket is cancelled later, they still do not land. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { inTurn } from "../../helpers/size.ts";
 import { withWorld } from "./world.ts";
 
 /** Ticket 1 waits with "Release". Ada has rebuilt it and her next task, which `hasConflict` makes one commit. */
@@ -31,33 +32,37 @@ async function cancelAndLand({ ada, ben, files }) {
 
 const releaseFiles = (ada) => ada("git grep -l Release origin/main || true");
 
-for (const hasConflict of [false, true]) {
-  const kind = hasConflict ? "combined" : "rebuilt";
+const KINDS = ["combined", "rebuilt"];
 
+for (const kind of inTurn(0, KINDS)) {
   test(`a ${kind} copy of a ticket that is cancelled later can be set aside`, () =>
     withWorld(async (world) => {
       const { ada, titles } = world;
-      await rebuild(world, hasConflict);
+      await rebuild(world, kind === "combined");
       await ada("agentq submit --no-wait");
       const { setAside } = await cancelAndLand(world);
       assert.equal((await ada.json("submit")).error.code, "earlier-work");
       await ada(setAside);
       assert.deepEqual([titles().at(-1), await releaseFiles(ada)], ["Grammar", ""]);
     }));
+}
 
+for (const kind of inTurn(1, KINDS)) {
   test(`the task above a ${kind} copy can be reopened without it`, () =>
     withWorld(async (world) => {
       const { ada, titles } = world;
-      await rebuild(world, hasConflict);
+      await rebuild(world, kind === "combined");
       await ada("agentq submit --no-wait");
       await ada(`${(await cancelAndLand(world)).reopen}; agentq submit`);
       assert.deepEqual([titles().at(-1), await releaseFiles(ada)], ["Grammar", ""]);
     }));
+}
 
+for (const kind of inTurn(2, KINDS)) {
   test(`a ${kind} copy is recognized after an amend and a flush, and can be included`, () =>
     withWorld(async (world) => {
       const { ada, files, offline } = world;
-      await rebuild(world, hasConflict);
+      await rebuild(world, kind === "combined");
       await ada("echo More > more; git add more; git commit --amend --no-edit");
       await offline(() => ada("agentq submit --offline --no-wait"));
       await ada("agentq flush");
