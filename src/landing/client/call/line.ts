@@ -1,4 +1,5 @@
 /** Gives a call the branch of the line of commits that HEAD is on. See working-copy/switch/lines.ts. */
+import { spell } from "../../../advice/spell.ts";
 import { isAgentqError } from "../../../errors.ts";
 import { commitsBetween, isAncestor, mergeBases } from "../../../git/history/history.ts";
 import { isRefName } from "../../../git/refs/ref-name.ts";
@@ -83,6 +84,18 @@ function isInHead(repository: Repository, revision: string): boolean {
     if (!isAgentqError(error, "revision-unknown", "object-missing")) throw error;
     return false;
   }
+}
+
+/**
+ * The `sync` to suggest in a report on a task of `branch`. It names that branch only if HEAD is known to be for it, because
+ * it would otherwise merge one branch into the work for another.
+ */
+export function syncOfHead(context: Context, branch: string): string {
+  const repository = context.repositoryOrNull();
+  if (!repository?.workTree) return spell("sync");
+  const ofHead = currentLine(repository, context.remote)?.branch ??
+    trackedBy(repository, context.remote, repository.head().branch);
+  return spell("sync", ofHead === branch ? undefined : { branch: null });
 }
 
 /** The branch that a command means in this clone if nothing names one. */

@@ -13,7 +13,6 @@ import { updateTrackingRef } from "../../../clone/working-copy/tracking.ts";
 import { type Context, toAgentqError } from "../../call/context.ts";
 import { isMergeRefusal } from "../../../queue/chain/reasons.ts";
 import { type LandingSession, reaches, stateOrNull } from "../../call/session.ts";
-import { spell } from "../../../../advice/spell.ts";
 import { resultsSince } from "../../../queue/chain/early.ts";
 import { commandForReason } from "../../../clone/tasks/refusal/table.ts";
 import type { Queued } from "../types.ts";
@@ -67,8 +66,10 @@ async function currentDocument(
   if (isHere && landed === candidate && isByAnother(context, candidate)) return document;
   const undone = await howUndone(context, session, { ticket, tip, landed }, examinesTip);
   if (undone === null) return document;
-  const [report, { how }] = [describeUndone(ticket, undone, agentq?.number), undone];
-  const command = undone.why === undefined ? undone.command : spell("sync");
+  const { syncOfHead } = await import("../../call/line.ts");
+  const sync = syncOfHead(context, session.queue.names.branchName);
+  const [report, { how }] = [describeUndone(ticket, undone, sync, agentq?.number), undone];
+  const command = undone.why === undefined ? undone.command : sync;
   const { machine: _machine, verified: _verified, ...rest } = document;
   return { ...rest, outcome: "refused", reason: how, landed: null, report, undone, command };
 }
