@@ -48,6 +48,34 @@ story("a task that was sent back does not land unchanged", async ({ ada, ben, ti
   assert.deepEqual(titles(), ["One"]);
 });
 
+story("a merge of the branch is none of the requested changes", async ({ ada, ben, titles }) => {
+  await ada(`save One one; ${SUBMIT}`);
+  await ben(`${requestChanges(0)}; save Two two; agentq submit`);
+  assert.match(await ada("agentq sync; agentq submit", 1), /must not land as it is/);
+  assert.match(await ada("agentq reopen 0; agentq submit", 1), /must not land as it is/);
+  await ada("echo index >> one; agentq submit");
+  assert.deepEqual(titles(), ["Two", "One"]);
+});
+
+story("only after reopen can a resolution be the change", async ({ ada, ben, titles }) => {
+  await ada(`save One one; ${SUBMIT}`);
+  await ben(`${requestChanges(0)}; save Two one; agentq submit`);
+  const resolve = "printf 'One\\nTwo\\n' > one; agentq commit; agentq submit";
+  assert.match(await ada(`agentq sync || true; ${resolve}`, 1), /must not land as it is/);
+  assert.match(await ada("agentq reopen 0"), /Add an index/);
+  await ada(resolve);
+  assert.deepEqual(titles(), ["Two", "One"]);
+});
+
+story("a clone that takes the task over gets the findings", async ({ ada, ben, titles }) => {
+  await ada(`save One one; ${SUBMIT}`);
+  await ben(`${requestChanges(0)}; save Two two; agentq submit`);
+  assert.match(await ben("agentq reopen 0"), /Add an index/);
+  assert.match(await ben("agentq submit", 1), /must not land as it is/);
+  await ben("echo index >> one; agentq submit");
+  assert.deepEqual(titles(), ["Two", "One"]);
+});
+
 story("a later cancel or abandon ends a task that was sent back", async ({ ada, ben }) => {
   await ada(`save One one; ${SUBMIT}`);
   await ben(requestChanges(0));

@@ -26,7 +26,7 @@ import {
 } from "../../../clone/tasks/ledger/derive.ts";
 import { isResting, parentIn, reservedUntil } from "../../../clone/tasks/ledger/open.ts";
 import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
-import { lastTicket, type Task, tasksAbove } from "../../../clone/tasks/task.ts";
+import { awaitsChanges, lastTicket, type Task, tasksAbove } from "../../../clone/tasks/task.ts";
 import type { Outcome } from "./document.ts";
 import { ownTasks } from "./find.ts";
 import { openTaskQueue } from "./withdraw.ts";
@@ -166,7 +166,7 @@ export async function withBriefing(
         }. Other agents leave it to you for 30 minutes.`,
       ]
       : [],
-    ...reason === REASONS.cancelled
+    ...reason === REASONS.cancelled && !awaitsChanges(task)
       ? ["It was withdrawn for a repair that never came, so check that it is complete."]
       : [],
     ...above.length > 0
