@@ -8,13 +8,23 @@ export function escapeTerminal(text: string): string {
   return text.replace(
     // deno-lint-ignore no-control-regex -- finding control characters is what this is for
     /[\x00-\x08\x0b-\x1f\x7f-\x9f\u061c\u200e\u200f\u2028\u2029\u202a-\u202e\u2066-\u2069]|[\ud800-\udbff](?![\udc00-\udfff])|(?<![\ud800-\udbff])[\udc00-\udfff]/g,
-    (char) => {
-      const code = char.charCodeAt(0);
-      return code < 0x100
-        ? `\\x${code.toString(16).padStart(2, "0")}`
-        : `\\u${code.toString(16).padStart(4, "0")}`;
-    },
+    escapeCharacter,
   );
+}
+
+/** Binary output has millions of control characters, and formatting each one anew takes seconds. */
+const escapes = new Map<string, string>();
+
+function escapeCharacter(char: string): string {
+  let escape = escapes.get(char);
+  if (escape === undefined) {
+    const code = char.charCodeAt(0);
+    escape = code < 0x100
+      ? `\\x${code.toString(16).padStart(2, "0")}`
+      : `\\u${code.toString(16).padStart(4, "0")}`;
+    escapes.set(char, escape);
+  }
+  return escape;
 }
 
 /** Like {@link escapeTerminal}, but also escapes newlines and tabs, so that the value stays on one line. */
