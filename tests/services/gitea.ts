@@ -27,6 +27,13 @@ export interface Gitea {
   stop(): Promise<void>;
 }
 
+/** Gitea logs to stdout from another thread, so a warning can come before or after the token. */
+function tokenIn(output: string): string {
+  const token = /^[0-9a-f]{40}$/m.exec(output)?.[0];
+  assert.ok(token, `Gitea printed no token: ${output}`);
+  return token;
+}
+
 /** SHA-256 needs a newer git than Debian's. With `ownGit`, Gitea uses the one beside it, as conda-forge installs it. */
 export async function startGitea({ ownGit = false } = {}): Promise<Gitea> {
   const program = process.env.GITEA ?? "gitea";
@@ -100,9 +107,7 @@ ENABLED = false
       `admin user create ${user} --email ${name}@example.com --password ${PASSWORD} --must-change-password=false`,
     );
     return scopes.map((scope) =>
-      gitea(`admin user generate-access-token ${user} -t ${scope} --scopes ${scope} --raw`).slice(
-        -40,
-      )
+      tokenIn(gitea(`admin user generate-access-token ${user} -t ${scope} --scopes ${scope} --raw`))
     );
   };
   const [token] = addUser("ada", "all");
