@@ -1,6 +1,6 @@
 /** Progress on stderr: one updating line on a terminal, plain lines otherwise, nothing but warnings when quiet. */
 import { escapeLine } from "./escape.ts";
-import { writeErr } from "./write.ts";
+import { flushWarning, writeErr } from "./write.ts";
 
 export interface Progress {
   /** Reports the current step. On a terminal it replaces the previous update. */
@@ -24,12 +24,17 @@ export interface Progress {
   clear(): void;
 }
 
+function writeWarning(text: string): void {
+  writeErr(`${escapeLine(text)}\n`);
+  flushWarning();
+}
+
 const SILENT: Progress = {
   update() {},
   waiting() {},
   line() {},
-  warn: (text) => writeErr(`warning: ${escapeLine(text)}\n`),
-  remedy: (text) => writeErr(`${escapeLine(text)}\n`),
+  warn: (text) => writeWarning(`warning: ${text}`),
+  remedy: writeWarning,
   stream() {},
   glimpse() {},
   clear() {},
@@ -99,6 +104,10 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
     news();
     writeErr(`${escapeLine(text)}\n`);
   };
+  const remedy = (text: string): void => {
+    line(text);
+    flushWarning();
+  };
   return {
     update(text) {
       // Drop updates during a wait. They are either repeated or out of date when it ends.
@@ -117,8 +126,8 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
       say(text);
     },
     line,
-    remedy: line,
-    warn: (text) => line(`warning: ${text}`),
+    remedy,
+    warn: (text) => remedy(`warning: ${text}`),
     stream(text, label) {
       if (text === "") return;
       if (shown) clear();

@@ -1,7 +1,7 @@
 /**
  * Writes to stdout and stderr completely, so that a fast exit loses nothing. A closed pipe ends the run as SIGPIPE
  * would, and any other write error on stdout (a full disk) is recorded as a failure. Writes to stdout wait for the
- * reader. Writes to stderr never do (see `outlet.ts`).
+ * reader. Writes to stderr do not (see `outlet.ts`), apart from a short wait after a warning.
  */
 import { fstatSync, writeSync } from "node:fs";
 import { wasClosed } from "./closed.ts";
@@ -199,6 +199,17 @@ const MOST_MS = 10_000;
 /** Waits briefly for buffered stderr output to be read. Call it before the process exits. */
 export function settleStderr(): void {
   stderrBuffer?.settle(QUIET_MS, MOST_MS);
+}
+
+let isStderrStalled = false;
+
+/**
+ * Waits briefly until a warning is written. The command may next record that it has warned, and a kill would then lose
+ * the warning for good. A stalled reader is waited for only once, so that leases are still renewed.
+ */
+export function flushWarning(): void {
+  const limit = isStderrStalled ? 0 : QUIET_MS;
+  isStderrStalled = stderrBuffer?.settle(limit, limit) === false;
 }
 
 /** Ends the process. */
