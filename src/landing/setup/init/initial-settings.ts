@@ -30,7 +30,7 @@ export function initialSettings(
   isChosen: boolean,
 ): InitialSettings {
   const { requires: _, ...project } = projectSettings(detected, hosted, isChosen);
-  return { requires: "0.13", ...project, ...RECOMMENDED };
+  return { requires: "0.15", ...project, ...RECOMMENDED };
 }
 
 function projectSettings(
