@@ -20,7 +20,7 @@
  */
 import assert from "node:assert/strict";
 import { parseArgs } from "node:util";
-import { requiresAtLeast } from "../src/landing/settings/requires.ts";
+import { NEWEST, requiresAtLeast } from "../src/landing/settings/requires.ts";
 import { median } from "./lib/beside.ts";
 import { type Conflicts, simulateConflicts } from "./lib/conflicts.ts";
 import { simulateOutage } from "./lib/outage.ts";
@@ -53,9 +53,9 @@ for (const flag of FLAGS.filter((flag) => flag in values)) {
 const { seeds = 3, "first-seed": firstSeed = 1, parallel, batch } = flags;
 const { requires, layout = "own machines" } = values as { requires?: string; layout?: Layout };
 assert.match(
-  requires ?? "0.13",
-  /^0\.([3-9]|1[1-3])$/,
-  "--requires must be from 0.3 to 0.9, or from 0.11 to 0.13.",
+  requires ?? NEWEST,
+  /^0\.([3-9]|1[1-35])$/,
+  "--requires must be from 0.3 to 0.9, from 0.11 to 0.13, or 0.15.",
 );
 assert.ok(LAYOUTS.includes(layout), `--layout must be one of: ${LAYOUTS.join(", ")}.`);
 const SETTINGS = {

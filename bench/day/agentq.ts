@@ -1,6 +1,7 @@
 /** Plays a day on the simulated fleet, with agentq's own lander. */
 import { Buffer } from "node:buffer";
 import { parseBranchConfig } from "../../src/landing/settings/branch-config.ts";
+import { NEWEST } from "../../src/landing/settings/requires.ts";
 import { readSnapshot } from "../../src/landing/queue/chain/snapshot.ts";
 import { waitForTicket } from "../../src/landing/lander/loop/wait-for-ticket.ts";
 import { createLockReservation } from "../../src/landing/queue/lease/reservation.ts";
@@ -36,7 +37,7 @@ function settingsOfDay(): object {
       ...(name === "test" && share("probe") > 0 && probed),
     };
   });
-  return { requires: "0.13", verify, ...(isShared && { unchecked: ["docs/**"] }) };
+  return { requires: NEWEST, verify, ...(isShared && { unchecked: ["docs/**"] }) };
 }
 
 export async function agentq({ changes, checkMs, isLaptop, seed }: Trial): Promise<Outcome> {

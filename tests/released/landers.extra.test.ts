@@ -116,7 +116,9 @@ for (
   ]
 ) {
   scenario(`an installation of 0.13.0 costs one more, where ${where}`, async () => {
-    const { origin, shared, clone, submit, installs } = installingProject();
+    const { origin, shared, clone, submit, installs } = installingProject({
+      settings: { requires: "0.13" },
+    });
     const [agent, old] = [clone(), { binary: releasedBinary("0.13.0") }];
     const url = join(shared, `app${suffix}`);
     symlinkSync(origin.dir, url);

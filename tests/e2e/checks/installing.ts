@@ -1,6 +1,7 @@
 /** A project whose setup installs its lock file, and whose check fails with any other installation. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { tempDir } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, toolPath } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
@@ -11,7 +12,7 @@ const LOCK = "package-lock.json";
 export function installingProject({ install = ":", check = ":", settings = {} } = {}) {
   const [state, HOME, shared, bin] = [tempDir(), tempDir(), tempDir(), tempDir()];
   const config = {
-    requires: "0.13",
+    requires: NEWEST,
     setup: {
       run: `echo >>${shared}/installs; mkdir -p node_modules; . ${shared}/during; ` +
         `cp ${LOCK} node_modules; ${install}`,

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { commit, git, write } from "../../helpers/git.ts";
 import { github } from "../../hosts/fake-github.ts";
 import { gitlab } from "../../hosts/fake-gitlab.ts";
@@ -63,7 +64,10 @@ for (const requires of ["0.4", "0.5"]) {
         "agentq.json",
         JSON.stringify({ requires, verify: { ...entry, expected: [] } }),
       );
-      assert.match((await runJson(agent, apply)).upgrade.patch, /^\+.*"0\.13"/m);
+      assert.match(
+        (await runJson(agent, apply)).upgrade.patch,
+        new RegExp(`^\\+.*"${NEWEST}"`, "m"),
+      );
     },
   );
 }

@@ -1,5 +1,6 @@
 /** No route lands a change to reviewed paths without an approval of that commit. */
 import assert from "node:assert/strict";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { git } from "../../helpers/git.ts";
 import { releasedBinary } from "../../helpers/released.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -30,7 +31,7 @@ scenario(
           ["git mv .gitignore db/", "--no-wait", "db/.gitignore"],
           ["chmod +x db/schema", "--background", "db/schema"],
           ["sed -i 2d agentq.json", "", "agentq.json"],
-          [`sed -i 's/"0.13"/"0.5"/' agentq.json`, "", "agentq.json"],
+          [`sed -i 's/"${NEWEST}"/"0.5"/' agentq.json`, "", "agentq.json"],
         ]
       ) {
         await ada(edit);
@@ -44,7 +45,10 @@ scenario(
       await assertHeld(ada, `wait ${saved.ticket}`, ["db/saved"]);
 
       await ada(`${RESET}; save Old db/old`);
-      assert.match(await ada(`${releasedBinary("0.5.0")} submit`, 2), /requires agentq 0.13/);
+      assert.match(
+        await ada(`${releasedBinary("0.5.0")} submit`, 2),
+        new RegExp(`requires agentq ${NEWEST}`),
+      );
       await ada("agentq land");
       assert.equal(git(origin, "rev-parse", "main"), tip);
     }),

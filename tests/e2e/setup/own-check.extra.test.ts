@@ -5,6 +5,7 @@ import process from "node:process";
 import { test } from "node:test";
 import { withInstall } from "../../../src/landing/client/submission/feedback/fresh-checkout.ts";
 import { namesPath } from "../../../src/landing/client/submission/prepare/check-place.ts";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { projectIn } from "../../../src/landing/setup/init/work-tree-project.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, binary, makeAgent, run, runJson } from "../harness/agent.ts";
@@ -22,13 +23,13 @@ const npmProject = (test: string): Record<string, string> => ({
   "test.js": 'require("tool");',
 });
 
-const NEWEST = { "agentq.json": '{"requires": "0.13"}' };
+const SETTINGS = { "agentq.json": JSON.stringify({ requires: NEWEST }) };
 
 for (
   const [name, files, next] of [
     ["without settings", npmProject("node test.js"), "submit"],
-    ["for a missing program", { ...npmProject("tool"), ...NEWEST }, "submit"],
-    ["beside a repair", { ...npmProject("node test.js"), ...NEWEST }, "reopen"],
+    ["for a missing program", { ...npmProject("tool"), ...SETTINGS }, "submit"],
+    ["beside a repair", { ...npmProject("node test.js"), ...SETTINGS }, "reopen"],
   ] as const
 ) {
   overOne("https", `the refusal of npm test gives a command that lands, ${name}`, async (make) => {

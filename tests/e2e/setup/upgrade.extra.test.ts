@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { format } from "prettier";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import {
   AGENTS_SECTION,
@@ -39,8 +40,8 @@ for (
     await runJson(agent, ["init"], 0, old);
     await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
     const { stdout } = await run(agent, ["init", "--upgrade"]);
-    const raisesLevel = /^\+ {2}"requires": "0.13",$[^]*run agentq init --upgrade --apply\n$/m;
-    assert.match(stdout, version === "0.13.0" ? /^There is nothing to upgrade/ : raisesLevel);
+    assert.ok(stdout.includes(`\n+  "requires": "${NEWEST}",\n`), stdout);
+    assert.match(stdout, /run agentq init --upgrade --apply\n$/);
     assert.equal(git(agent.dir, "status", "-s"), "");
     await runJson(agent, APPLY);
     const expected = initialSettings({ verify: [{ run: "make test" }] }, null, false);
@@ -156,10 +157,13 @@ scenario("comments, chosen values and removed settings stay", () => {
   const own =
     '\t// One port.\r\n\t"parallel": 1, "batch": 8, "retries": 0, "secrets": { "guard": "refuse" },\r\n\t"verify": [{ "run": "a" }, /* slow */],\r\n}';
   const withVersion = (version) => `{ // Ours.\r\n\t"requires": "${version}", // Why.\r\n${own}`;
-  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion("0.13"));
+  assert.equal(upgradeSettings(withVersion("0.4")).text, withVersion(NEWEST));
   const { text } = upgradeSettings(`{ // Ours.\r\n${own}`);
-  assert.ok(text.startsWith('{ // Ours.\r\n\t"requires": "0.13",\r\n') && text.endsWith(own), text);
-  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, "0.13");
+  assert.ok(
+    text.startsWith(`{ // Ours.\r\n\t"requires": "${NEWEST}",\r\n`) && text.endsWith(own),
+    text,
+  );
+  assert.equal(JSON.parse(upgradeSettings("{}").text).requires, NEWEST);
   assert.deepEqual(JSON.parse(upgradeSettings('{"verify":"a"}').text).verify, { run: "a" });
 });
 
@@ -167,7 +171,7 @@ scenario("a guard that is not set comes to refuse", () => {
   for (const secrets of [undefined, {}, { allow: ["a"] }]) {
     const { text } = upgradeSettings(JSON.stringify({ requires: "0.4", secrets }, null, 2));
     assert.deepEqual(JSON.parse(text), {
-      requires: "0.13",
+      requires: NEWEST,
       secrets: { ...secrets, guard: "refuse" },
     });
   }
@@ -190,7 +194,7 @@ scenario("in the settings of 0.5 to 0.9, only the version changes", () => {
   for (const version of ["0.5", "0.6", "0.9"]) {
     const text =
       `{"requires": "${version}", "parallel": 4, "batch": 8, "secrets": {"guard": "warn"}}`;
-    assert.equal(upgradeSettings(text).text, text.replace(version, "0.13"));
+    assert.equal(upgradeSettings(text).text, text.replace(version, NEWEST));
   }
 });
 
@@ -239,7 +243,7 @@ scenario("an edited passage of the same loop stays, and its new text is shown", 
     /keeps your version of a passage/,
   );
   assert.match(read(agent, SKILL_FILE), /Ask Ben/);
-  assert.match(read(agent, "agentq.json"), /"0\.13"/);
+  assert.equal(JSON.parse(read(agent, "agentq.json")).requires, NEWEST);
 });
 
 scenario("the advice for edited steps leads to the instructions of a new project", async () => {

@@ -1,5 +1,6 @@
 /** `wait` exits 0 only when the work has landed, whatever the agent has skipped or swapped. */
 import assert from "node:assert/strict";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { git } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import { isPush, withWorld } from "../submit/world.ts";
@@ -128,7 +129,7 @@ story("the hints land a task once the check's outage has ended", async ({ ada, f
 });
 
 story("under requires 0.5, giveUp discards an attempted fix", async ({ ada, files }) => {
-  await ada(`sed -i 's/"0.13"/"0.5"/' agentq.json; save Older; git push -q; save One one.c`);
+  await ada(`sed -i 's/"${NEWEST}"/"0.5"/' agentq.json; save Older; git push -q; save One one.c`);
   const { giveUp } = await ada.json("submit");
   await ada(`echo x > debug; ${giveUp}; echo 2 > two; agentq submit -m Two`);
   assert.deepEqual(files(), ["agentq.json", "two"]);

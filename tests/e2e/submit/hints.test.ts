@@ -1,6 +1,7 @@
 /** A suggested command keeps the branch, the check and the way of waiting, even if another machine wrote it. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { git } from "../../helpers/git.ts";
 import { withWorld } from "./world.ts";
 
@@ -23,7 +24,7 @@ async function callTool(agent, name: string, input: object) {
 
 async function conflictingHotfix({ ada, ben }, requires: string) {
   await ben(
-    `git switch -c release; sed -i 's/"0.13"/"${requires}"/' agentq.json; save Pin pin; git push origin release`,
+    `git switch -c release; sed -i 's/"${NEWEST}"/"${requires}"/' agentq.json; save Pin pin; git push origin release`,
   );
   await ada("git fetch; git switch -c hotfix --no-track origin/release; save Hotfix fix");
   await ada(`agentq submit ${FLAGS} --no-wait`);
@@ -33,7 +34,7 @@ async function conflictingHotfix({ ada, ben }, requires: string) {
 
 test("the printed repair of a hotfix keeps its branch and its check", () =>
   withWorld(async ({ ada, ben, origin, files }) => {
-    await conflictingHotfix({ ada, ben }, "0.13");
+    await conflictingHotfix({ ada, ben }, NEWEST);
     const { command } = await callTool(ada, "wait", { ticket: 0 });
     assert.ok((await ada("agentq wait 0", 1)).includes(`run: ${command}\n`));
     await ada(`printf 'Other\\nHotfix\\n' > fix; ${submitIn(await ada(command))}; agentq wait`);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { execFileSync } from "node:child_process";
 import { makeAgent, run, runJson } from "../harness/agent.ts";
@@ -13,7 +14,7 @@ const FILES = [`${FOLDER}/a.md`, `${FOLDER}/deep/b.md`];
 
 /** The link's target has other content, and lacks a file. */
 function withLink({ isIgnored }) {
-  const config = { requires: "0.13", secrets: { guard: "refuse" }, verify: ["true"] };
+  const config = { requires: NEWEST, secrets: { guard: "refuse" }, verify: ["true"] };
   const origin = makeOrigin({
     files: { [FILES[0]]: "a", [FILES[1]]: "b", "agentq.json": JSON.stringify(config) },
   });

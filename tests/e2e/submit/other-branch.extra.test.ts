@@ -1,6 +1,7 @@
 /** Squashing another branch's commits hides from later merges that they were merged. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { git } from "../../helpers/git.ts";
 import { size } from "../../helpers/size.ts";
 import { withWorld } from "./world.ts";
@@ -67,7 +68,7 @@ test("a fix that was branched from a release is offered that branch first", () =
 
 test("with older settings nothing is asked, and --merge is refused", () =>
   withWorld(async ({ ada, ben }) => {
-    await ada(`${setting('"0.13"', '"0.5"')}; save Topic topic; git push origin HEAD:topic`);
+    await ada(`${setting(`"${NEWEST}"`, '"0.5"')}; save Topic topic; git push origin HEAD:topic`);
     await ben("git fetch; git merge origin/topic");
     assert.equal((await ben.json("submit --merge")).error.code, "config-invalid");
     await ben("agentq submit");

@@ -1,12 +1,13 @@
 /** A ticket that was cancelled or replaced does not land, whoever comes to it first. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { withWorld } from "./world.ts";
 
 test("a lander obeys a cancellation that has no result yet, also for the ticket on top", () =>
   withWorld(async ({ ada, ben, files }) => {
     // Before 0.6, nothing but the cancellation keeps the upper ticket from landing the lower one.
-    await ada(`sed -i 's/"0.13"/"0.5"/' agentq.json; git commit -am Settings; git push`);
+    await ada(`sed -i 's/"${NEWEST}"/"0.5"/' agentq.json; git commit -am Settings; git push`);
     await ben("git pull; save Ahead ahead; agentq submit --no-wait");
     await ada("save One one; agentq submit --no-wait; save Two two; agentq submit --no-wait");
     await ben("agentq cancel 1; agentq land");

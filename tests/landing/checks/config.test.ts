@@ -4,7 +4,7 @@ import { parseBranchConfig } from "../../../src/landing/settings/branch-config.t
 import { listChecks } from "../../../src/landing/settings/check-list.ts";
 import { environmentWarnings } from "../../../src/landing/checks/checkouts/environment-warnings.ts";
 import { pathMatcher } from "../../../src/landing/settings/path-patterns.ts";
-import { requiresAtLeast } from "../../../src/landing/settings/requires.ts";
+import { NEWEST, requiresAtLeast } from "../../../src/landing/settings/requires.ts";
 import { upgradeSettings } from "../../../src/landing/setup/init/upgrade/settings.ts";
 import { tempDir, write } from "../../helpers/git.ts";
 import { ticketFor } from "./setting.ts";
@@ -58,16 +58,16 @@ test("0.10 and 0.11 follow 0.9, and an upgrade leaves only the newest level as i
   for (const requires of ["0.9", "0.9.99", "0.10", "0.10.0", "0.11"]) {
     assert.ok(requiresAtLeast(parse({ verify, requires }), "0.9"), requires);
   }
-  for (const requires of ["0.13", "0.13.0", "0.13.99", "0.14", "0.14.0"]) {
+  for (const requires of [NEWEST, `${NEWEST}.0`]) {
     const text = JSON.stringify({ verify, requires });
     assert.equal(upgradeSettings(text).text, text);
   }
-  for (const requires of ["0.1", "0.8.10", "0.9", "0.10", "0.12"]) {
-    assert.ok(!requiresAtLeast({ requires }, "0.13"), requires);
+  for (const requires of ["0.1", "0.8.10", "0.9", "0.10", "0.13", "0.13.99", "0.14"]) {
+    assert.ok(!requiresAtLeast({ requires }, NEWEST), requires);
     const { text } = upgradeSettings(JSON.stringify({ verify, requires }));
-    assert.equal(JSON.parse(text).requires, "0.13");
+    assert.equal(JSON.parse(text).requires, NEWEST);
   }
-  for (const requires of ["0.14.99", "0.20", "1"]) {
+  for (const requires of ["0.15.99", "0.20", "1"]) {
     assert.throws(() => parse({ verify, requires }), /requires agentq [\d.]+ or later/);
   }
   assert.throws(() => parse({ verify, requires: 0.10 }), /not a version in quotes/);

@@ -1,6 +1,7 @@
 /** An upgrade writes `rerun` and `unchecked` where the checks then do the same. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { NEWEST } from "../../../src/landing/settings/requires.ts";
 import { settingsText } from "../../../src/landing/setup/init/settings-text.ts";
 import { upgradeSettings } from "../../../src/landing/setup/init/upgrade/settings.ts";
 
@@ -26,7 +27,7 @@ test("conditions become a rerun, with the builds that a probe ran", () => {
     [[`npm test -- ${F} --ci`], [{ run: "npm test -- --ci", rerun: `npm test -- ${F} --ci` }]],
     [[`make test \${AGENTQ_FAILED:+"TESTS=${F}"}`], [{ run: "make test", rerun: `make test "TESTS=${F}"` }]],
     [[`if [ -z "${F}" ]; then make test; else pytest ${F}; fi`], [{ run: "make test", rerun: `pytest ${F}` }]],
-  ]) assert.deepEqual(upgraded(entries(before)), { requires: "0.13", verify: entries(after), notes: [] });
+  ]) assert.deepEqual(upgraded(entries(before)), { requires: NEWEST, verify: entries(after), notes: [] });
 });
 
 test("commands whose meaning could change stay, with a note", () => {
@@ -63,7 +64,7 @@ test("a repeated list of paths becomes unchecked, unless a check has none", () =
 test("comments stay, and plain strings come to stop the oldest landers", () => {
   const entry = '{"run": "a", "paths": ["**", /* Prose. */ "!/docs"]}';
   const text = `{"requires": "0.12", "verify": [${entry}, ${entry}]}`;
-  assert.equal(upgradeSettings(text).text, text.replace("0.12", "0.13"));
+  assert.equal(upgradeSettings(text).text, text.replace("0.12", NEWEST));
   const plain = upgradeSettings('{"requires": "0.12", "verify": ["a"]}').text;
   assert.deepEqual(JSON.parse(plain).verify, [{ run: "a" }]);
 });
