@@ -50,14 +50,9 @@ export async function recoverWatching(
 }
 
 /** How many milliseconds a lease must stay unchanged before it is reclaimed, or 0 to reclaim it at once. */
-export function watchMs(lease: Lease, why: Verdict): number {
-  return why === "lease-expired" ? missedRenewalMs(lease) : 0;
-}
-
-/** After how many milliseconds an unchanged lease has missed a renewal, or 0 if nobody renews it. */
-export function missedRenewalMs({ owner, lengthMs }: Lease): number {
-  if (owner === null || lengthMs === null) return 0;
-  // A worker of any release renews after a third of its lease; half leaves room for a slow answer.
+export function watchMs({ owner, lengthMs }: Lease, why: Verdict): number {
+  if (why !== "lease-expired" || owner === null || lengthMs === null) return 0;
+  // A worker renews after a third of its lease; half leaves room for a slow answer.
   return parseOwner(owner).kind === "worker" ? Math.max(1, Math.ceil(lengthMs / 2)) : 0;
 }
 
