@@ -52,3 +52,10 @@ scenario("the hook looks past a nested repository, and waits only for a subagent
   assert.equal((await stop(ada, { tasks })).decision, "block");
   assert.deepEqual(await stop(ada, { tasks: [{ type: "subagent", status: "running" }] }), {});
 });
+
+scenario("the hook does not move from a removed worktree to the one around it", async () => {
+  const { ada } = makeProject();
+  await ada("touch unfinished");
+  assert.equal((await stop(ada)).decision, "block");
+  assert.deepEqual(await stop(ada, { cwd: `${ada.dir}/.claude/worktrees/removed` }), {});
+});
