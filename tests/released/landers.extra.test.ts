@@ -30,9 +30,10 @@ const OLDER = [
   "0.10.0",
   "0.11.0",
   "0.12.0",
+  "0.13.0",
 ];
 
-for (const version of [...size(["0.5.0"], OLDER), "0.13.0"]) {
+for (const version of [...size(["0.5.0"], OLDER), "0.14.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -61,8 +62,11 @@ scenario(
 );
 
 const SHARED_LEVELS = [
-  ...size([], [["0.9", "0.9.0"], ["0.9", "0.10.0"], ["0.11", "0.11.0"], ["0.12", "0.12.0"]]),
-  ["0.13", "0.13.0"],
+  ...size([], [["0.9", "0.9.0"], ["0.9", "0.10.0"], ["0.11", "0.11.0"], ["0.12", "0.12.0"], [
+    "0.13",
+    "0.13.0",
+  ]]),
+  ["0.13", "0.14.0"],
 ];
 
 for (const [level, version] of SHARED_LEVELS) {
@@ -88,7 +92,7 @@ for (const [level, version] of SHARED_LEVELS) {
   });
 }
 
-for (const version of [...size([], ["0.12.0"]), "0.13.0"]) {
+for (const version of [...size([], ["0.12.0", "0.13.0"]), "0.14.0"]) {
   scenario(`${version} and this version finish each other's jobs in the origin`, async () => {
     const origin = makeOrigin();
     const agent = makeAgent(origin);
@@ -107,30 +111,53 @@ for (const version of [...size([], ["0.12.0"]), "0.13.0"]) {
   });
 }
 
+/** Lands each change with its version in one clone, and returns the number of installs after each. */
+async function countInstalls(suffix: string, changes): Promise<number[]> {
+  const project = installingProject({ settings: { requires: "0.13" } });
+  const agent = project.clone();
+  const url = join(project.shared, `app${suffix}`);
+  symlinkSync(project.origin.dir, url);
+  git(agent.dir, "config", "remote.origin.url", url);
+  const counts = [];
+  for (const [version, files] of changes) {
+    const { status, stderr } = await project.submit(agent, files, version);
+    assert.equal(status, 0, stderr);
+    counts.push(project.installs());
+  }
+  return counts;
+}
+
+const UPDATE = { "package-lock.json": "2" };
+
+scenario(
+  "an installation of 0.14.0 costs at most one more, and neither uses a stale one",
+  async () => {
+    const old = { binary: releasedBinary("0.14.0") };
+    const [first, second, third, updated, restored] = await countInstalls(".git", [
+      [old],
+      [{}],
+      [{}],
+      [old, UPDATE],
+      [{}, { "package-lock.json": "1" }],
+    ]);
+    assert.equal(first, 1);
+    assert.ok(second <= 2, `${second} installs`);
+    assert.deepEqual([third, updated, restored], [second, second + 1, second + 2]);
+  },
+);
+
 // Unlike 0.13.0, this version ignores the ".git" of a URL when it names a pool of checkouts. Neither reads the other's
 // record of a setup, so in a shared checkout each change of version installs again.
 for (
-  const [where, suffix, expected] of [
+  const [where, suffix, expected] of size([], [
     ["each has a checkout", ".git", [1, 2, 2, 2, 3, 4]],
     ["they share a checkout", "", [1, 2, 2, 3, 4, 5]],
-  ]
+  ])
 ) {
   scenario(`an installation of 0.13.0 costs one more, where ${where}`, async () => {
-    const { origin, shared, clone, submit, installs } = installingProject({
-      settings: { requires: "0.13" },
-    });
-    const [agent, old] = [clone(), { binary: releasedBinary("0.13.0") }];
-    const url = join(shared, `app${suffix}`);
-    symlinkSync(origin.dir, url);
-    git(agent.dir, "config", "remote.origin.url", url);
-    const update = { "package-lock.json": "2" };
-    const counts = [];
-    for (const [version, files] of [[old], [{}], [{}], [old], [old, update], [{}]]) {
-      const { status, stderr } = await submit(agent, files, version);
-      assert.equal(status, 0, stderr);
-      counts.push(installs());
-    }
-    assert.deepEqual(counts, expected);
+    const old = { binary: releasedBinary("0.13.0") };
+    const changes = [[old], [{}], [{}], [old], [old, UPDATE], [{}]];
+    assert.deepEqual(await countInstalls(suffix, changes), expected);
   });
 }
 
@@ -145,6 +172,7 @@ const TOO_OLD = [
   ["0.12", "0.11.0"],
   ["0.13", "0.12.0"],
   ["0.14", "0.13.0"],
+  ["0.15", "0.14.0"],
 ];
 
 for (const [requires, version] of [...size([TOO_OLD[0]], TOO_OLD.slice(0, -1)), TOO_OLD.at(-1)]) {

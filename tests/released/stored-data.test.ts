@@ -370,6 +370,35 @@ since("0.13.0")(
   },
 );
 
+since("0.14.0")("receipt: its installation is used until an input changes", (version) => {
+  const { dir, json } = unpack(`${version}/receipt`);
+  const installsAfter = (files: Record<string, string>) => {
+    commit(join(dir, "clone"), "Go on", files);
+    assert.equal(json(["submit"], { cwd: "clone" }).outcome, "landed");
+    return readFileSync(join(dir, "installs")).length;
+  };
+
+  assert.equal(installsAfter({ "two.txt": "two\n" }), 1);
+  assert.equal(installsAfter({ lock: "2\n" }), 2);
+});
+
+since("0.14.0")("requested changes: both are read, and only a repair lands", (version) => {
+  const { dir, json, run } = unpack(`${version}/requested-changes`);
+  const [origin, clone] = [join(dir, "origin.git"), { cwd: "clone" }];
+  const refused = { ...clone, status: 1 };
+
+  for (const [task, change] of ["Add an index", "Add a test"].entries()) {
+    const { command, ...result } = json(["wait", String(task)], refused);
+    assert.equal(command, `agentq reopen ${task}`);
+    assert.ok(JSON.stringify(result).includes(`"Changes requested: ${change}"`));
+  }
+  run(["submit"], refused);
+  json(["reopen", "1"], clone);
+  commit(join(dir, "clone"), "Add a test", { "test.txt": "test\n" });
+  assert.equal(json(["submit"], clone).number, 1);
+  assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "test.txt", "waiting.txt"]);
+});
+
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {
   const { dir } = unpack(`${version}/labels`);
   const repo = await startFake(github);

@@ -2,9 +2,10 @@
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
  * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0),
  * ea6c0734 (0.6.0), feb46023 (0.7.0), defb6e5c (0.8.0), 405dcfdd (0.9.0), ae181677 (0.10.0),
- * 4b0fbb64 (0.11.0), 565d6ed5 (0.12.0) and 8806f79d (0.13.0). Never write them again to make a test pass.
+ * 4b0fbb64 (0.11.0), 565d6ed5 (0.12.0), 8806f79d (0.13.0) and 8d2f3b3d (0.14.0).
+ * Never write them again to make a test pass.
  *
- *   git worktree add ../released 8806f79d && ../released/compile.sh
+ *   git worktree add ../released 8d2f3b3d && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -310,6 +311,44 @@ function writeContainers(): void {
   archive("containers", dir, "origin.git");
 }
 
+/** Task 0 landed after one install. Its checkout has the installation, and the receipt lies beside it. */
+function writeReceipt(): void {
+  const settings = {
+    requires: "0.13",
+    setup: { run: "echo >> /mnt/installs; mkdir -p deps; cp lock deps", inputs: ["lock"] },
+    cache: ["deps"],
+    verify: ["cmp lock deps/lock"],
+    method: "squash",
+  };
+  const { dir, submit } = landingPlace({
+    "agentq.json": JSON.stringify(settings),
+    ".gitignore": "deps\n",
+    "lock": "1\n",
+  });
+  submit({ "one.txt": "one\n" }, []);
+  assert.match(String(execFileSync("grep", ["-r", "--include=*.json", "outputs", dir])), /deps/);
+  archive("receipt", dir, ".");
+}
+
+/** Task 0 needed approval, and task 1 waited. A reviewer has requested changes to both. The clone's HEAD is task 1. */
+function writeRequestedChanges(): void {
+  const settings = { requires: "0.13", verify: ["true"], method: "squash", review: ["*.sql"] };
+  const { dir, submit, agentq } = landingPlace({ "agentq.json": JSON.stringify(settings) });
+  submit({ "reviewed.sql": "reviewed\n" }, [], 1);
+  submit({ "waiting.txt": "waiting\n" }, ["--no-wait"]);
+  git(dir, "clone", "-q", "--template=", "origin.git", "reviewer");
+  const reviewer = join(dir, "reviewer");
+  git(reviewer, "remote", "set-url", "origin", "/mnt/origin.git");
+  git(reviewer, "config", "user.name", "Ben");
+  git(reviewer, "config", "user.email", "ben@example.com");
+  for (const [task, change] of ["Add an index", "Add a test"].entries()) {
+    const reason = `Changes requested: ${change}`;
+    agentq(["cancel", String(task), "--reason", reason, "--repo", "/mnt/reviewer"]);
+  }
+  agentq(["land"]);
+  archive("requested-changes", dir, "origin.git", "clone", "state");
+}
+
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
 async function writeLabels(): Promise<void> {
   const repo = await startFake(github);
@@ -378,6 +417,8 @@ writeFailures();
 writeProbes();
 writeEarlyProbes();
 writeContainers();
+writeReceipt();
+writeRequestedChanges();
 writeChains("chains", "sha1");
 writeChains("sha256", "sha256");
 writeTaskNotes();
