@@ -22,7 +22,7 @@ const NEXT = "echo more >> parser.txt && agentq submit -m More";
 const REWIND = "git push -qf origin HEAD^:main";
 const JOBS = "agentq queue create jobs";
 const PACKAGE = `'{"name":"app","version":"1.0.0","scripts":{"test":"true"}}'`;
-const HANDLER = "printf '#!/bin/sh\\ncat\\n' > handle.sh && chmod +x handle.sh";
+export const HANDLER = "printf '#!/bin/sh\\ncat\\n' > handle.sh && chmod +x handle.sh";
 
 /** The commands that precede a shell example. The first pattern that matches the example applies. */
 export const SETUPS: [RegExp, string][] = [

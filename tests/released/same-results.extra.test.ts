@@ -12,7 +12,7 @@ import { tempDir } from "../helpers/git.ts";
 import { releasedBinary, type Version } from "../helpers/released.ts";
 import { sample, size } from "../helpers/size.ts";
 import { blocksOf, pagesOf } from "./manual-pages.ts";
-import { exampleWorld, NOT_RUN, SETUPS } from "./manual-world.ts";
+import { exampleWorld, HANDLER, NOT_RUN, SETUPS } from "./manual-world.ts";
 
 interface Baseline {
   readonly release: Version;
@@ -35,6 +35,8 @@ const REFUSED_STACK = "cd ../ben && echo Bye > greeting.txt && agentq submit -m 
 /** Ben's task t1 conflicts with ticket 1. Both wait. */
 const COLLISION = "cd ../ada && echo Ada > app.py && agentq submit -m Ada --no-wait && " +
   "cd ../ben && echo Ben > app.py && agentq submit -m Ben --no-wait";
+const PRIORITIES = "for name in high normal low; do agentq queue create $name; done && " +
+  "agentq queue enqueue low 'resize b.png' --id b && " + HANDLER;
 /** An example needs a command that ends by itself, and whose result does not depend on the version. */
 const COMPARED = /^agentq (?!init|self-test|log .*--follow|queue \w+ night)/m;
 /** These set-ups differ from the shared ones because `init` has run, or because the example is newer than 0.4. */
@@ -48,6 +50,7 @@ const OWN_SETUPS = [
   [/agentq revert 8/, `${WORK} && agentq submit`],
   [/agentq revert 1f3c/, `${WORK} && git push -q`],
   [/agentq (wait 7|submit -m One)/, "cd ../ada && echo fixed > parser.txt"],
+  [/agentq queue (work|enqueue) high/, PRIORITIES],
 ];
 
 /** Writes a program that adds `--json` to each command and logs the results. `init` always runs on the release. */
@@ -130,6 +133,7 @@ function compareExample(baseline: Baseline, block: string): void {
     .replace("reopen t3", "reopen t1")
     .replace("reopen 3", "reopen 2")
     .replace("cancel 41", "cancel 1")
+    .replace("--max-streak", "--until-empty --max-streak")
     .replace("# edit more files", "echo search > search.txt")
     .replace("# fix it", "echo Hello again > greeting.txt")
     .replace(/^(?=agentq submit -m "Fix the crash")/m, "echo fixed > crash.txt\n");
