@@ -328,3 +328,31 @@ test("a task that the matrix names may be a linter, so it is listed", async () =
   const { leftOut } = await plan({ ...PNPM, ...workflow({ a: job([step]) }) });
   assert.deepEqual(leftOut, [`${step}: it uses variables or shell syntax`]);
 });
+
+test("a step that the CI runs only on other systems is left out", async () => {
+  const both = ["ubuntu-latest", "windows-latest"];
+  for (
+    const [condition, os, isRequired] of [
+      ["matrix.os != 'ubuntu-latest'", both, false],
+      ["${{ runner.os != 'Linux' }}", both, false],
+      ["!startsWith(matrix.os, 'ubuntu')", both, false],
+      ["contains(matrix.os, 'windows') && matrix.node == 22", both, false],
+      ["success() && matrix.os != 'ubuntu-latest'", [], false],
+      ["matrix.os != 'windows-latest'", both, true],
+      ["runner.os == 'Linux'", both, true],
+      ["matrix.os != 'ubuntu-latest'", [...both, "ubuntu-22.04"], true],
+      ["matrix.os != 'ubuntu-latest' || matrix.node == 22", both, true],
+      ["!(matrix.node == 22 && runner.os != 'Linux' && true)", both, true],
+      ["matrix.node != '20'", both, true],
+    ]
+  ) {
+    const strategy = { matrix: { os, node: [20] } };
+    const steps = ["pnpm test", { if: condition, run: "pnpm lint" }];
+    const { checks, leftOut } = await plan({
+      ...PNPM,
+      ...workflow({ a: job(steps, { strategy }) }),
+    });
+    assert.equal(checks.includes("pnpm run lint"), isRequired, condition);
+    assert.deepEqual(leftOut, isRequired ? [] : ["pnpm lint: it runs on another operating system"]);
+  }
+});

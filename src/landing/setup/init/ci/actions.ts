@@ -1,5 +1,6 @@
 /** Reads workflows in the format of GitHub Actions. A field of the wrong type counts as missing. */
 import * as z from "zod/mini";
+import { excludesLinux } from "./systems.ts";
 import { type CiJob, type CiStep, OPTIONAL, startsServices } from "./types.ts";
 
 const scalar = z.pipe(z.union([z.string(), z.number(), z.boolean()]), z.transform(String));
@@ -73,7 +74,7 @@ export function actionsJobs(
     const workflow = workflows.get(source)!;
     for (const [name, job] of Object.entries(workflow.jobs)) {
       const called = job.uses.replace(/^\.\//, "");
-      if (workflows.has(called) && whyOptional(job) === null) sources.add(called);
+      if (workflows.has(called) && whyOptional(job, job) === null) sources.add(called);
       else jobs.push(readJob(source, name, workflow, job));
     }
   }
@@ -96,7 +97,7 @@ function readJob(source: string, name: string, workflow: Workflow, job: Job): Ci
   const env = { ...workflow.env, ...job.env };
   const folder = (job.defaults ?? workflow.defaults)?.run["working-directory"] ?? "";
   const isOtherSystem = /windows|macos/i.test(job["runs-on"]);
-  const optional = isOtherSystem ? OPTIONAL.otherSystem : whyOptional(job);
+  const optional = isOtherSystem ? OPTIONAL.otherSystem : whyOptional(job, job);
 
   function readStep(step: Step): CiStep[] {
     if (step.run === "") {
@@ -114,7 +115,7 @@ function readJob(source: string, name: string, workflow: Workflow, job: Job): Ci
       folder: step["working-directory"] || folder,
       env: { ...env, ...step.env },
       needs: usesSecrets("it", step.env, script),
-      optional: optional ?? (isOtherShell ? OPTIONAL.otherSystem : whyOptional(step)),
+      optional: optional ?? (isOtherShell ? OPTIONAL.otherSystem : whyOptional(step, job)),
     }));
   }
 
@@ -137,9 +138,12 @@ function forEachTask(script: string, { strategy: { matrix } }: Job): string[] {
   return values.length > 0 ? values.map((value) => start + value + end) : [script];
 }
 
-function whyOptional({ if: condition, "continue-on-error": mayFail }: Job | Step): string | null {
+function whyOptional(
+  { if: condition, "continue-on-error": mayFail }: Job | Step,
+  { strategy }: Job,
+): string | null {
   if (mayFail === "true") return OPTIONAL.mayFail;
-  if (/== *'(windows|macos)/i.test(condition)) return OPTIONAL.otherSystem;
+  if (excludesLinux(condition, strategy.matrix)) return OPTIONAL.otherSystem;
   // Conditions on the matrix and on changed paths hold for some ordinary changes.
   // "A push, or a pull request from a fork" holds once for every change.
   const isRare =
