@@ -102,6 +102,8 @@ scenario("it says if the next run would install all the same", async () => {
     assert.match(warnings.join(), why);
   }
   assert.equal((await warm(makeAgent(makeOrigin()))).outcome, "no-setup");
+  const agent = installingProject({ settings: { setup: undefined } }).clone();
+  assert.match((await run(agent, ["warm"])).stdout, /no setup.*\n.*still cold.*warm --checks\n$/);
 });
 
 scenario("--checks fills the caches of the checks, and reports their failure", async () => {
