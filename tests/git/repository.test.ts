@@ -15,7 +15,7 @@ import { openConfig } from "../../src/git/config/config.ts";
 import { mergeBases } from "../../src/git/history/history.ts";
 import { refuseForeign } from "../../src/git/repository/ownership.ts";
 import { openRepository, type Repository } from "../../src/git/repository/repository.ts";
-import { commit, git, gitIsAtLeast, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
+import { commit, git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
 
 /** Checks directories, bareness and HEAD against git rev-parse in the same directory. */
 function assertAsGit(start: string, options: { bare?: boolean } = {}): Repository {
@@ -204,22 +204,12 @@ describe("repository formats", () => {
     );
   });
 
-  test("reftable is read through git, and refused by name if git is too old", () => {
-    if (gitIsAtLeast("2.45")) {
-      const dir = tempDir();
-      git(dir, "init", "-q", "-b", "main", "--ref-format=reftable");
-      const oid = commit(dir, "First");
-      assert.equal(openRepository(dir).head().oid, oid);
-    } else {
-      const dir = withConfig(["core.repositoryFormatVersion", "1"], [
-        "extensions.refStorage",
-        "reftable",
-      ]);
-      assert.throws(
-        () => openRepository(dir).head(),
-        refusal("repository-unsupported", "refstorage=reftable"),
-      );
-    }
+  test("a reftable repository without its list of tables is damaged", () => {
+    const dir = withConfig(["core.repositoryFormatVersion", "1"], [
+      "extensions.refStorage",
+      "reftable",
+    ]);
+    assert.throws(() => openRepository(dir).head(), refusal("repository-corrupt", "tables.list"));
   });
 
   test("unknown extensions and versions are refused by name", () => {

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { errnoOf, ioError, writingTo } from "../../platform/fs/durable.ts";
 import { byteString } from "../../platform/fs/path-bytes.ts";
 import type { GitConfig } from "../config/config.ts";
-import { updateReftableRef } from "../refs/reftable.ts";
+import { updateRef } from "../refs/ref-update.ts";
 import type { Repository } from "../repository/repository.ts";
 import type { Oid } from "../types.ts";
 import { compileWildmatch } from "../paths/wildmatch.ts";
@@ -45,12 +45,12 @@ export function writeMergeState(repository: Repository, state: MergeState): void
 
 /** Sets or deletes a ref beside HEAD. Unlike MERGE_HEAD, these are not files in a reftable repository. */
 export function writeRootRef(
-  { gitDir, refStorage }: Repository,
+  repository: Repository,
   ref: "ORIG_HEAD" | "AUTO_MERGE",
   oid: Oid | null,
 ): void {
-  const path = join(gitDir, ref);
-  if (refStorage === "reftable") updateReftableRef(gitDir, { ref, new: oid, noDeref: true });
+  const path = join(repository.gitDir, ref);
+  if (repository.refStorage === "reftable") updateRef(repository, { ref, new: oid, noDeref: true });
   else if (oid === null) writingTo(path, () => fs.rmSync(path, { force: true }));
   else writeSynced(path, `${oid}\n`);
 }

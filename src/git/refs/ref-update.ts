@@ -5,7 +5,8 @@
  *     → reflog → rename over the ref → sync the directory → unlock
  *
  * A deletion also takes `packed-refs.lock` and rewrites that file first, so that a stale packed value never becomes
- * visible. The file transport implements updates of several refs at once, with hooks.
+ * visible. With reftable, the lock is that of the ref's stack, and one table has the value and the reflog's entry.
+ * The file transport implements updates of several refs at once, with hooks.
  */
 import { Buffer } from "node:buffer";
 import {
@@ -30,34 +31,53 @@ import { fsyncDirectory, fsyncUnlessPacked } from "../objects/loose.ts";
 import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { withPackedRefs } from "./packed-refs.ts";
-import { checkRefName, isPerWorktreeRef, isRefName } from "./ref-name.ts";
-import { readRefUncached, type RefDirectories, refPath, resolveRef } from "./refs.ts";
+import { checkRefName, isPerWorktreeRef, isPseudoRef, isRefName } from "./ref-name.ts";
+import { listRefs, readRefUncached, type RefDirectories, refPath, resolveRef } from "./refs.ts";
 import { reflogPath, reflogTime } from "./reflog.ts";
-import { type RefChange, setReftableSymbolicRef, updateReftableRef } from "./reftable.ts";
-import type { Oid } from "../types.ts";
+import { hasTableLog, isInTable, stackOf } from "./reftable/read.ts";
+import { forgetStack, TABLES_LIST } from "./reftable/stack.ts";
+import { changeStack, peeledTag, type StackChange, stackSettings } from "./reftable/write.ts";
+import type { ObjectReader, Oid } from "../types.ts";
 import { formatOf, OID_PATTERN } from "../objects/object-format.ts";
 
 export interface RefHome extends RefDirectories {
   readonly bare: boolean;
   readonly config: GitConfig;
+  /** Lets a table record what an annotated tag leads to. */
+  readonly objects?: ObjectReader;
 }
 
-export type { RefChange };
+export interface RefChange {
+  /** A full name, or HEAD. */
+  readonly ref: string;
+  /** The new value; null deletes the ref. */
+  readonly new: Oid | null;
+  /** The expected current value, or null if the ref must not exist. If omitted, the value is not checked. */
+  readonly old?: Oid | null;
+  /** Changes a symbolic ref itself instead of what it points to (detaching HEAD). */
+  readonly noDeref?: boolean;
+  /** The reflog's message, one line. */
+  readonly message?: string;
+  /** `Name <mail>` for the reflog, a byte string. */
+  readonly identity?: string;
+}
 
 const DEFAULT_IDENTITY = "agentq <agentq@localhost>";
 const LOCK_TIMEOUT_MS = 2_000;
+/** All worktrees share this lock, so many writers may be ahead. */
+const STACK_LOCK_TIMEOUT_MS = 10_000;
 
 /**
  * Creates, moves or deletes a ref.
  * @throws `ref-moved` if it is not at `old`, `ref-locked`, `ref-name-invalid` (also for a name conflict), `io-error`
  */
 export function updateRef(home: RefHome, change: RefChange): void {
-  if (change.ref !== "HEAD") checkRefName(change.ref);
-  if (home.refStorage === "reftable") return updateReftableRef(home.gitDir, change);
+  const isTable = isInTable(home, change.ref);
+  if (change.ref !== "HEAD" && !(isTable && isPseudoRef(change.ref))) checkRefName(change.ref);
   const through = change.noDeref ? null : resolveRef(home, change.ref);
   const name = through?.name ?? change.ref;
-  if (!through?.oid) checkAbove(home, name);
-  withLock(`${refPath(home, name)}.lock`, name, baseOf(home, name), () => {
+  if (!isTable && !through?.oid) checkAbove(home, name);
+  withRefLock(home, name, () => {
     const value = readRefUncached(home, name);
     const current = value?.oid ?? (change.noDeref ? resolveRef(home, name)?.oid : null) ?? null;
     if (change.old !== undefined && current !== change.old) {
@@ -71,10 +91,18 @@ export function updateRef(home: RefHome, change: RefChange): void {
         { details: { ref: name, expected: change.old, actual: current } },
       );
     }
-    if (change.new === null) return remove(home, name);
-    if (value === null && name.startsWith("refs/")) checkBelow(home, name);
+    if (change.new === null) {
+      if (!isTable) remove(home, name);
+      else if (value !== null) writeTable(home, name, { refs: [{ name, value: null }] });
+      return;
+    }
+    if (value === null && name.startsWith("refs/")) {
+      if (isTable) checkTableName(home, name);
+      else checkBelow(home, name);
+    }
     const logged = change.ref === name ? [name] : [name, change.ref];
     if (name === readHeadTarget(home) && !logged.includes("HEAD")) logged.push("HEAD");
+    if (isTable) return putInTables(home, name, logged, current, { ...change, new: change.new });
     put(home, name, `${change.new}\n`, () => {
       for (const log of logged) appendReflog(home, log, current, change);
     });
@@ -85,19 +113,50 @@ export function updateRef(home: RefHome, change: RefChange): void {
 export function setSymbolicRef(home: RefHome, name: string, target: string): void {
   checkRefName(target);
   if (name !== "HEAD") checkRefName(name);
-  if (home.refStorage === "reftable") return setReftableSymbolicRef(home.gitDir, name, target);
-  withLock(
-    `${refPath(home, name)}.lock`,
-    name,
-    baseOf(home, name),
-    () => put(home, name, `ref: ${target}\n`, () => {}),
-  );
+  withRefLock(home, name, () => {
+    if (!isInTable(home, name)) return put(home, name, `ref: ${target}\n`, () => {});
+    if (name !== "HEAD") checkTableName(home, name);
+    writeTable(home, name, { refs: [{ name, value: { target } }] });
+  });
+}
+
+function withRefLock(home: RefDirectories, name: string, work: () => void): void {
+  if (!isInTable(home, name)) {
+    return withLock(`${refPath(home, name)}.lock`, name, baseOf(home, name), work);
+  }
+  const stack = stackOf(home, name);
+  forgetStack(stack);
+  withLock(`${stack}/${TABLES_LIST}.lock`, name, dirname(stack), work, STACK_LOCK_TIMEOUT_MS);
+}
+
+function writeTable(home: RefHome, name: string, change: StackChange): void {
+  changeStack(stackOf(home, name), change, stackSettings(home.config));
+}
+
+/** In a linked worktree, HEAD's log is in another stack than its branch. As with files, the log comes first. */
+function putInTables(
+  home: RefHome,
+  name: string,
+  logged: readonly string[],
+  old: Oid | null,
+  { new: oid, message = "", identity = DEFAULT_IDENTITY }: RefChange & { readonly new: Oid },
+): void {
+  const logs = logged.filter((log) => wantsReflog(home, log) || hasTableLog(home, log))
+    .map((log) => ({ name: log, old, new: oid, identity, message }));
+  const own = logs.filter((log) => stackOf(home, log.name) === stackOf(home, name));
+  for (const log of logs.filter((log) => !own.includes(log))) {
+    withRefLock(home, log.name, () => writeTable(home, log.name, { refs: [], logs: [log] }));
+  }
+  const peeled = peeledTag(name, oid, () => home.objects);
+  writeTable(home, name, { refs: [{ name, value: { oid }, peeled }], logs: own });
 }
 
 function readHeadTarget(home: RefDirectories): string | null {
   try {
     return readRefUncached(home, "HEAD")?.target ?? null;
-  } catch {
+  } catch (error) {
+    // A damaged table holds other refs too.
+    if (home.refStorage === "reftable") throw error;
     return null;
   }
 }
@@ -114,11 +173,17 @@ const baseOf = (home: RefDirectories, name: string) =>
 export const pendingValue = (path: string): string =>
   `${dirname(path)}/.${basename(path)}.agentq.lock`;
 
-export function withLock(path: string, name: string, base: string, work: () => void): void {
+export function withLock(
+  path: string,
+  name: string,
+  base: string,
+  work: () => void,
+  timeoutMs = LOCK_TIMEOUT_MS,
+): void {
   // Git would take a marker in `refs` for a broken ref.
   const lives = basename(base) === "refs" ? dirname(base) : base;
   let lock: SingleLock | null;
-  const deadline = performance.now() + LOCK_TIMEOUT_MS;
+  const deadline = performance.now() + timeoutMs;
   for (
     let wait = 1;
     !(lock = takeSingleLock(path, lives, { base }));
@@ -174,6 +239,13 @@ function checkBelow(home: RefDirectories, name: string): void {
   const below = withPackedRefs(home.commonDir, (refs) => refs.list(`${name}/`)[0]);
   if (below) throw nameConflict(name, below.name);
   if (!removeEmpty(refPath(home, name))) throw nameConflict(name, `${name}/…`);
+}
+
+/** A table could hold both `a` and `a/b`, but git forbids that in every format. */
+function checkTableName(home: RefDirectories, name: string): void {
+  checkAbove(home, name);
+  const [below] = listRefs(home, [`${name}/`]);
+  if (below) throw nameConflict(name, below.name);
 }
 
 /** Removes a tree of empty directories. Returns false if it contains a file. */

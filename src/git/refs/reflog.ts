@@ -4,7 +4,7 @@ import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import type { Oid } from "../types.ts";
 import { checkRefName, isPerWorktreeRef } from "./ref-name.ts";
 import type { RefDirectories } from "./refs.ts";
-import { reftableReflog } from "./reftable.ts";
+import { readTableLog } from "./reftable/read.ts";
 import { isZeroOid, OID_PATTERN } from "../objects/object-format.ts";
 
 export interface ReflogEntry {
@@ -36,10 +36,8 @@ export function readReflog(
 ): ReflogEntry[] {
   if (name !== "HEAD") checkRefName(name);
   else if (dirs.savedReflog) return [...dirs.savedReflog];
-  const lines = dirs.refStorage === "reftable"
-    ? reftableReflog(dirs.gitDir, name)
-    : readLines(reflogPath(dirs, name));
-  return lines.reverse().flatMap((line) => {
+  if (dirs.refStorage === "reftable") return readTableLog(dirs, name);
+  return readLines(reflogPath(dirs, name)).reverse().flatMap((line) => {
     const [, old, oid, seconds, message = ""] = LINE.exec(line) ?? [];
     if (oid === undefined) return [];
     return { old: isZeroOid(old) ? null : old!, new: oid, seconds: Number(seconds), message };

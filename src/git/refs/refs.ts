@@ -1,12 +1,12 @@
 /**
  * Reads refs in the files format. Loose files are read before `packed-refs`, so a ref that git is packing
- * at the same time is never missed. reftable.ts handles the reftable format.
+ * at the same time is never missed. reftable/ handles the reftable format.
  */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
 import { type PackedRefs, withPackedRefs } from "./packed-refs.ts";
 import { checkRefName, isPerWorktreeRef, isPseudoRef, isRefName } from "./ref-name.ts";
-import { listReftableRefs, readReftableRef } from "./reftable.ts";
+import { isInTable, listTableRefs, readTableRef, stackOf } from "./reftable/read.ts";
 import type { Oid } from "../types.ts";
 import { OID_PATTERN } from "../objects/object-format.ts";
 
@@ -108,8 +108,11 @@ function brokenRef(name: string, path: string): AgentqError {
 
 /** Reads a ref's current value from disk, as is required under its lock. Returns null if it does not exist. */
 export function readRefUncached(dirs: RefDirectories, name: string): RefValue | null {
-  if (dirs.refStorage === "reftable") {
-    return readReftableRef(dirs.gitDir, isPseudoRef(name) ? name : checkRefName(name));
+  if (isInTable(dirs, name)) {
+    const value = readTableRef(dirs, isPseudoRef(name) ? name : checkRefName(name));
+    const target = value?.target;
+    if (target === undefined || isRefName(target) && target.startsWith("refs/")) return value;
+    throw brokenRef(name, stackOf(dirs, name));
   }
   const loose = readLooseRef(dirs, name);
   if (loose || isPerWorktreeRef(name)) return loose;
@@ -178,7 +181,40 @@ export function listRefs(
   prefixes: readonly string[],
   broken = new Set<string>(),
 ): Ref[] {
-  if (dirs.refStorage === "reftable") return listReftableRefs(dirs.gitDir, prefixes);
+  const { found, symbolic } = dirs.refStorage === "reftable"
+    ? listInTables(dirs, prefixes)
+    : listInFiles(dirs, prefixes, broken);
+  for (const name of symbolic) {
+    const oid = unlessBroken(() => resolveRef(dirs, name))?.oid;
+    if (oid) found.set(name, oid);
+    else found.delete(name);
+  }
+  return [...found].map(([name, oid]) => ({ name, oid }))
+    .sort((a, b) => a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
+}
+
+interface Listing {
+  readonly found: Map<string, Oid>;
+  /** The names of the symbolic refs. */
+  readonly symbolic: string[];
+}
+
+function listInTables(dirs: RefDirectories, prefixes: readonly string[]): Listing {
+  const found = new Map<string, Oid>();
+  const symbolic: string[] = [];
+  for (const { name, value } of listTableRefs(dirs, prefixes)) {
+    if (!name.startsWith("refs/") || !isRefName(name)) continue;
+    if (value.oid === undefined) symbolic.push(name);
+    else found.set(name, value.oid);
+  }
+  return { found, symbolic };
+}
+
+function listInFiles(
+  dirs: RefDirectories,
+  prefixes: readonly string[],
+  broken: Set<string>,
+): Listing {
   const found = new Map<string, Oid>();
   const symbolic: string[] = [];
   for (const prefix of prefixes) {
@@ -199,13 +235,17 @@ export function listRefs(
       }
     }
   });
-  for (const name of symbolic) {
-    const oid = unlessBroken(() => resolveRef(dirs, name))?.oid;
-    if (oid) found.set(name, oid);
-    else found.delete(name);
-  }
-  return [...found].map(([name, oid]) => ({ name, oid }))
-    .sort((a, b) => a.name < b.name ? -1 : a.name > b.name ? 1 : 0);
+  return { found, symbolic };
+}
+
+/** What the annotated tags below `prefix` lead to, by their ids, as far as that is stored with the refs. */
+export function storedPeels(dirs: RefDirectories, prefix: string): Map<Oid, Oid> {
+  const refs = dirs.refStorage === "reftable"
+    ? listTableRefs(dirs, [prefix]).map(({ value, peeled }) => ({ oid: value.oid, peeled }))
+    : withPackedRefs(dirs.commonDir, (packed) => packed.list(prefix));
+  const peels = new Map<Oid, Oid>();
+  for (const { oid, peeled } of refs) if (oid && peeled) peels.set(oid, peeled);
+  return peels;
 }
 
 function unlessBroken<T>(read: () => T): T | undefined {

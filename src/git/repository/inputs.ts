@@ -6,6 +6,7 @@
 import { lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Input } from "../../platform/fs/inputs.ts";
+import type { RefDirectories } from "../refs/refs.ts";
 import type { Repository } from "./repository.ts";
 
 /** The most refs to track, which is more than a queue has. A longer listing is not cached. */
@@ -15,7 +16,7 @@ const MAX_REFS = 32;
 export function repositoryInputs(repository: Repository, start: string): Input[] | null {
   const { gitDir, commonDir, workTree } = repository;
   const settings = repository.config.inputs();
-  if (settings === null || repository.refStorage !== "files") return null;
+  if (settings === null) return null;
   const inputs: Input[] = [];
   for (let at = realpathSync(start);;) {
     const dotGit = join(at, ".git");
@@ -46,7 +47,7 @@ export function refInputs(
   { gitDir, commonDir, refStorage }: Repository,
   prefixes: readonly string[],
 ): Input[] | null {
-  if (refStorage !== "files") return null;
+  if (refStorage === "reftable") return stackInputs({ gitDir, commonDir });
   const inputs: Input[] = [["text", join(commonDir, "packed-refs")]];
   const head = symbolic(join(gitDir, "HEAD"));
   if (head === null) return null;
@@ -64,6 +65,10 @@ export function refInputs(
   }
   return inputs;
 }
+
+/** The inputs that determine all refs in the reftable format. Each change gives a list a new table's name. */
+export const stackInputs = ({ gitDir, commonDir }: RefDirectories): Input[] =>
+  [gitDir, commonDir].map((directory) => ["text", join(directory, "reftable", "tables.list")]);
 
 /** Collects the loose refs in `directory` whose names start with `prefix`. Returns false if there are too many. */
 function list(

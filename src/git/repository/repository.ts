@@ -14,7 +14,7 @@ import {
 import { type Discovered, discoverRepository } from "./discovery.ts";
 import { type ObjectStore, openObjectStore } from "../objects/odb.ts";
 import { openRefStore, type RefStorage, type RefStore, resolveRef } from "../refs/refs.ts";
-import { gitForReftable } from "../refs/reftable.ts";
+import { refStorageAt } from "../refs/ref-storage.ts";
 import type { ObjectFormat, Oid } from "../types.ts";
 import { formatNamed, SHA1 } from "../objects/object-format.ts";
 import { isOid } from "../objects/oid.ts";
@@ -37,7 +37,6 @@ export interface Repository {
   readonly config: GitConfig;
   readonly objects: ObjectStore;
   readonly refs: RefStore;
-  /** With `reftable`, the refs are read and written by running git. */
   readonly refStorage: RefStorage;
   head(): Head;
   /** The boundary commits of a shallow clone. The `shallow` file is read on every access. */
@@ -155,7 +154,6 @@ export function openRepository(start: string, options: OpenOptions = {}): Reposi
   let config: GitConfig | undefined;
   let objects: ObjectStore | undefined;
   const { refStorage } = format;
-  if (refStorage === "reftable") gitForReftable(commonDir);
   const refs = openRefStore({ gitDir, commonDir, refStorage });
   const repository: Repository = {
     gitDir,
@@ -230,7 +228,7 @@ export function openConfigOnly(
 export function readHead(
   gitDir: string,
   commonDir: string,
-  refStorage: RefStorage = "files",
+  refStorage: RefStorage = refStorageAt(commonDir),
 ): Head {
   const resolved = resolveRef({ gitDir, commonDir, refStorage }, "HEAD");
   if (!resolved) {

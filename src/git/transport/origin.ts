@@ -2,7 +2,7 @@
  * Opens an origin, the remote repository that holds the queue. Every transport offers the same operations:
  * list refs, read commits, fetch, and push several refs atomically. Each is loaded on first use.
  *
- *   file/      a repository on disk, read and written in this process (reftable refs go through git)
+ *   file/      a repository on disk, read and written in this process
  *   http/      smart HTTP, with credentials, proxies and TLS
  *   ssh/       the system's ssh program, or an embedded client
  *   daemon/    git://
@@ -182,9 +182,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
         });
       }
       const { openFileOrigin } = await import("./file/origin.ts");
-      const overGit = async (gitDir: string) =>
-        streamOrigin((await import("./file/git-dial.ts")).gitDial(gitDir, printable, env));
-      return openFileOrigin(location.path, printable, overGit, localHaves, options.note);
+      return openFileOrigin(location.path, printable, localHaves, options.note);
     }
     case "http": {
       const { openHttpOrigin } = await import("./http/origin.ts");

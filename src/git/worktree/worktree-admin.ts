@@ -5,11 +5,15 @@
 import fs from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import * as z from "zod/mini";
+import { isAgentqError } from "../../errors.ts";
 import { ioError, writingTo } from "../../platform/fs/durable.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { mountPoints } from "../../platform/fs/mount.ts";
 import { byteString } from "../../platform/fs/path-bytes.ts";
 import { systemError } from "../../platform/system-error.ts";
+import { refStorageAt } from "../refs/ref-storage.ts";
+import { readTableRef } from "../refs/reftable/read.ts";
+import { resetWorktreeStack } from "../refs/reftable/write.ts";
 import type { Repository } from "../repository/repository.ts";
 import { sharedBits, sharedRepositoryMode } from "../repository/shared-repository.ts";
 import type { Oid } from "../types.ts";
@@ -152,7 +156,7 @@ function makeAdministration(
       writeMark(gitDir, { v: 1, bootId: null, conversion: null });
       writeFile(join(gitDir, "locked"), IN_USE);
       writeFile(join(gitDir, "commondir"), "../..\n");
-      writeFile(join(gitDir, "HEAD"), commit + "\n");
+      writeDetachedHead(dirname(admin), gitDir, commit);
       removeFile(join(gitDir, "index"));
       // Write this after HEAD. It makes the worktree visible to git, and git fsck fails on one without HEAD.
       writeFile(join(gitDir, "gitdir"), dotGit + "\n");
@@ -163,6 +167,24 @@ function makeAdministration(
   } catch (error) {
     // Most of this is written in `admin`, not in `path`.
     throw systemError(error) ?? ioError("make the worktree", path, error);
+  }
+}
+
+/** Sets the HEAD of a worktree that nobody else uses. With reftable, that drops its other own refs. @throws `io-error` */
+export function writeDetachedHead(commonDir: string, gitDir: string, commit: Oid): void {
+  const isTable = refStorageAt(commonDir) === "reftable";
+  if (isTable) writingTo(gitDir, () => resetWorktreeStack(gitDir, commit));
+  // Git recognizes its directories by this file, in either format.
+  writeFile(join(gitDir, "HEAD"), isTable ? "ref: refs/heads/.invalid\n" : `${commit}\n`);
+}
+
+/** The commit of a worktree's detached HEAD in the reftable format, or null if a command has changed or damaged it. */
+function detachedInTable(commonDir: string, gitDir: string): Oid | null {
+  try {
+    return readTableRef({ gitDir, commonDir }, "HEAD")?.oid ?? null;
+  } catch (error) {
+    if (isAgentqError(error)) return null;
+    throw error;
   }
 }
 
@@ -207,7 +229,10 @@ export function resetAdministration(
     }
     // Git does not recognize the directory without these two files.
     writeFile(join(gitDir, "commondir"), "../..\n");
-    if (!fs.existsSync(join(gitDir, "HEAD"))) writeFile(join(gitDir, "HEAD"), commit + "\n");
+    const { commonDir, refStorage } = repository;
+    if (refStorage === "reftable") {
+      writeDetachedHead(commonDir, gitDir, detachedInTable(commonDir, gitDir) ?? commit);
+    } else if (!fs.existsSync(join(gitDir, "HEAD"))) writeDetachedHead(commonDir, gitDir, commit);
     for (const name of LEFTOVERS) fs.rmSync(join(gitDir, name), { recursive: true, force: true });
     writeFile(join(gitDir, "locked"), IN_USE);
     carrySettings(repository, gitDir, whole);
@@ -232,6 +257,7 @@ export function shareAdministration(repository: Repository, gitDir: string, lock
   const inside = (directory: string) =>
     fs.readdirSync(directory).map((name) => join(directory, name));
   const paths = [dirname(gitDir), gitDir, ...inside(gitDir)];
+  if (repository.refStorage === "reftable") paths.push(...inside(join(gitDir, "reftable")));
   if (locks.startsWith(`${fs.realpathSync(repository.commonDir)}/`)) {
     paths.push(dirname(locks), locks, ...inside(locks).filter((path) => path.endsWith(".beat")));
   }

@@ -33,6 +33,7 @@ import {
   readMark,
   resetAdministration,
   shareAdministration,
+  writeDetachedHead,
   writeMark,
 } from "./worktree-admin.ts";
 import { conversionDigest } from "./work-tree-settings.ts";
@@ -89,12 +90,6 @@ export async function prepareWorktree(
   if (!/^[A-Za-z0-9_][A-Za-z0-9_.-]{0,99}$/.test(name)) {
     throw new AgentqError("internal", `${JSON.stringify(name)} is not a valid worktree name.`);
   }
-  if (repository.refStorage !== "files") {
-    throw new AgentqError(
-      "repository-unsupported",
-      `Cannot add a worktree to ${repository.commonDir}: it uses reftable.`,
-    );
-  }
   const { tree } = parseCommit(repository.objects.read(commit).data, commit);
   const root = makeDirectory(repository, directory);
   const { lock, taken, gitDir } = await takeOne(repository, root, name, commit, options);
@@ -135,7 +130,8 @@ export async function prepareWorktree(
     });
     pruneBelow(repository, path);
     writeMark(gitDir, { ...now, index: keepIndex(gitDir) });
-    detachHead(gitDir, commit);
+    if (repository.refStorage === "files") detachHead(gitDir, commit);
+    else writeDetachedHead(repository.commonDir, gitDir, commit);
     share();
     linked.close();
     return { path, name: taken, commit, checkout, release };

@@ -308,13 +308,13 @@ scenario(
 );
 
 scenario(
-  "reftable repositories and unknown extensions are refused by name",
+  "unknown ref formats and extensions are refused by name",
   async () => {
     const origin = makeOrigin();
     const a = makeAgent(origin);
     agentCommit(a, { "a.txt": "a\n" });
     for (
-      const [key, value] of [["extensions.refStorage", "reftable"], [
+      const [key, value] of [["extensions.refStorage", "future"], [
         "extensions.frobnicate",
         "true",
       ]] as const
@@ -324,7 +324,7 @@ scenario(
         git(dir, "config", key, value);
         const error = await runJson(a, ["submit"], 2);
         assert.equal(error.error.code, "repository-unsupported", `${key} in ${dir}`);
-        assert.match(error.error.message, /reftable|refstorage|frobnicate/i);
+        assert.match(error.error.message, /refstorage|frobnicate/i);
         removeConfig(dir, key);
       }
     }

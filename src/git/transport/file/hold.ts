@@ -12,6 +12,8 @@ import { closeSync, constants, fstatSync, openSync, statSync } from "node:fs";
 import { AgentqError } from "../../../errors.ts";
 import { IS_LINUX } from "../../../platform/libc.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
+import { refStorageAt } from "../../refs/ref-storage.ts";
+import type { RefDirectories } from "../../refs/refs.ts";
 import type { Repository } from "../../repository/repository.ts";
 
 /** Identifies the directories that a path led to. */
@@ -64,7 +66,7 @@ export function displaced(url: string, path: string, cause?: unknown): AgentqErr
   });
 }
 
-export interface HeldRepository {
+export interface HeldRepository extends RefDirectories {
   /** Paths that lead into the held repository even if it is moved. */
   readonly gitDir: string;
   readonly commonDir: string;
@@ -135,6 +137,7 @@ export function holdRepository(repository: Owned, place: Place): HeldRepository 
     return {
       gitDir: own,
       commonDir: common,
+      refStorage: refStorageAt(common),
       objectsDirectory,
       packDirectory: `${objectsDirectory}/pack`,
       refsDirectory,

@@ -11,7 +11,7 @@ import {
   ownerLiveness,
   readLock,
 } from "./ref-lock.ts";
-import { resolveRef } from "./ref-transaction.ts";
+import { guardingFile, resolveRef } from "./ref-transaction.ts";
 import { refuseForeignOrigin } from "../../repository/ownership.ts";
 import type { Repository } from "../../repository/repository.ts";
 import { buryDead } from "./orphans.ts";
@@ -27,8 +27,8 @@ export function removeDeadLocks(repository: Repository, refs: readonly string[])
   const { workTree, gitDir, commonDir, config, objects } = repository;
   try {
     refuseForeignOrigin({ workTree, gitDir, commonDir, config }, process.env);
-    for (const name of new Set(refs.flatMap((ref) => resolveRef(commonDir, ref).chain))) {
-      const lock = join(commonDir, `${name}.lock`);
+    for (const { file } of filesOf(commonDir, refs)) {
+      const lock = join(commonDir, `${file}.lock`);
       if (readLock(lock) !== "absent") breakStaleLock(lock, { lives: commonDir, life: null });
     }
     buryDead(commonDir, objects.packDirectory, null);
@@ -36,6 +36,12 @@ export function removeDeadLocks(repository: Repository, refs: readonly string[])
     // We lack permission, or the disk has an error that the next write will report.
   }
 }
+
+const filesOf = (commonDir: string, refs: readonly string[]): { file: string; ref: string }[] =>
+  [...new Set(refs.flatMap((ref) => resolveRef(commonDir, ref).chain))].map((ref) => ({
+    file: guardingFile(commonDir, ref),
+    ref,
+  }));
 
 interface Seen extends OriginLock {
   /** Distinguishes this lock from a later one at the same path. */
@@ -45,7 +51,7 @@ interface Seen extends OriginLock {
 
 /**
  * The persistent locks on `refs`, their symref targets and packed-refs whose owner is not known to be running. Locks of
- * a dead agentq process are omitted, because the next push removes them.
+ * a dead agentq process are omitted, because the next push removes them. With reftable, one lock is listed for each ref.
  */
 export async function leftLocks(
   commonDir: string,
@@ -53,8 +59,8 @@ export async function leftLocks(
   options: { readonly signal?: AbortSignal; readonly clock?: Clock } = {},
 ): Promise<OriginLock[]> {
   const { signal, clock = systemClock } = options;
-  const names = new Set(refs.flatMap((ref) => resolveRef(commonDir, ref).chain));
-  const look = () => [...names, null].flatMap((ref) => seen(commonDir, ref, clock));
+  const files = [...filesOf(commonDir, refs), { file: "packed-refs", ref: null }];
+  const look = () => files.flatMap(({ file, ref }) => seen(commonDir, file, ref, clock));
   let left = look();
   const youngest = Math.min(...left.map(({ age }) => age));
   const until = clock.monotonic() + Math.max(RECHECK_MS, PUSH_WAIT_MS - youngest);
@@ -66,8 +72,8 @@ export async function leftLocks(
   return left.map(({ path, ref, owner, advice }) => ({ path, ref, owner, advice }));
 }
 
-function seen(commonDir: string, ref: string | null, clock: Clock): Seen[] {
-  const path = join(commonDir, `${ref ?? "packed-refs"}.lock`);
+function seen(commonDir: string, file: string, ref: string | null, clock: Clock): Seen[] {
+  const path = join(commonDir, `${file}.lock`);
   const state = readLock(path);
   if (state === "absent") return [];
   if (state !== "foreign" && ownerLiveness(state, commonDir) !== "unknown") return [];

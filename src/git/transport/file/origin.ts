@@ -24,19 +24,17 @@ import { assertSameFormat, formatIn, formatOf } from "../../objects/object-forma
 
 /**
  * Opens the repository at `path`.
- * @param overGit opens it through the installed git, for refs that agentq cannot read itself
  * @param url the origin's name in messages
  * @param localHaves commits whose whole history the clone has
  * @param note receives, once, each warning that git would print during a push
  * @throws `origin-not-found`, `repository-unsupported`
  */
-export async function openFileOrigin(
+export function openFileOrigin(
   path: string,
   url: string,
-  overGit: (gitDir: string) => Promise<Origin>,
   localHaves: () => readonly Oid[],
   note?: (text: string) => void,
-): Promise<Origin> {
+): Origin {
   let opened = openAt(path, url);
   let noted = false;
 
@@ -91,7 +89,7 @@ export async function openFileOrigin(
     });
   }
 
-  const origin: Origin = {
+  return {
     kind: "file",
     directory: opened.repository.commonDir,
     url,
@@ -112,7 +110,7 @@ export async function openFileOrigin(
           for (const name of broken) {
             if (hidden(name) === null) refs.set(name, repository.objects.format.zero);
           }
-          const head = readHead(held.gitDir, held.commonDir).branch;
+          const head = readHead(held.gitDir, held.commonDir, held.refStorage).branch;
           held.check();
           return { refs, head };
         } catch (error) {
@@ -199,22 +197,6 @@ export async function openFileOrigin(
     },
     closeFiles: () => opened.repository.close(),
     close: () => opened.repository.close(),
-  };
-  if (opened.repository.refStorage !== "reftable") return origin;
-  // Objects are still read directly. Git locks and syncs the refs, and no file tells whether they changed.
-  const git = await overGit(opened.repository.gitDir);
-  const { inputs: _inputs, sync: _sync, tidy: _tidy, leftLocks: _leftLocks, ...rest } = origin;
-  return {
-    ...rest,
-    refs: git.refs,
-    async push(updates, from, options = {}) {
-      await options.ready?.();
-      return await git.push(updates, from, options);
-    },
-    close() {
-      git.close();
-      origin.close();
-    },
   };
 }
 

@@ -11,13 +11,15 @@
  *     │
  *   reference-transaction committed, post-receive, post-update: these cannot refuse the push
  *
- * Nothing is visible before the first rename. A push that ends earlier leaves no objects.
+ * Nothing is visible before the first rename. A push that ends earlier leaves no objects, except with reftable,
+ * where they are stored before the lock is taken.
  */
 import { throwIfAborted } from "../../../platform/clock.ts";
 import { showLife } from "../../../platform/process/liveness.ts";
 import type { GitConfig } from "../../config/config.ts";
 import { tidyPacks } from "../../pack/pack-tidy.ts";
 import { readRefUncached } from "../../refs/refs.ts";
+import { stackSettings } from "../../refs/reftable/write.ts";
 import type { Repository } from "../../repository/repository.ts";
 import { sharedBits, sharedRepositoryMode } from "../../repository/shared-repository.ts";
 import type { ObjectReader, PushOptions, PushOutcome, RefUpdate } from "../../types.ts";
@@ -120,7 +122,9 @@ async function pushToHeld(
         }
       }
     }
-    const refs = refHost(origin, held, config, sharedMode);
+    // With reftable, the lock stops every other writer, and git waits only 100 ms for it.
+    if (held.refStorage === "reftable") incoming.settle();
+    const refs = { ...refHost(origin, held, config, sharedMode), objects };
     const preparation = await prepareRefs(refs, updates, { signal: options.signal, life });
     if (preparation.status === "lost") return lost(preparation.refs);
     if (preparation.status === "conflict") {
@@ -207,6 +211,7 @@ function refHost(
     commonDir: held.commonDir,
     refsDirectory: held.refsDirectory,
     sharedMode,
+    ...held.refStorage === "reftable" && stackSettings(config),
     logs: (ref) =>
       always || (some && (ref === "HEAD" || /^refs\/(heads|remotes|notes)\//.test(ref))),
     identity: () => {

@@ -5,7 +5,7 @@ import { parseCommitLinks } from "../../objects/commit.ts";
 import type { GitConfig } from "../../config/config.ts";
 import { type Enumerated, newCommits } from "../../history/enumerate.ts";
 import { writePack } from "../../pack/pack-write.ts";
-import { readRefUncached } from "../../refs/refs.ts";
+import { readRefUncached, type RefDirectories } from "../../refs/refs.ts";
 import type { Repository } from "../../repository/repository.ts";
 import type { ObjectReader, Oid, RefUpdate } from "../../types.ts";
 import { hiddenRefs } from "./hidden-refs.ts";
@@ -37,7 +37,7 @@ export function hiddenUpdate(
   return null;
 }
 
-type Place = Pick<Repository, "gitDir" | "commonDir" | "bare">;
+type Place = RefDirectories & Pick<Repository, "bare">;
 
 /**
  * The first update that the origin's settings refuse, or null. `objects` reads both the clone and the origin.
@@ -106,7 +106,7 @@ function checkedOutBranches(origin: Place, config: GitConfig): Map<string, strin
   const found = new Map<string, string>();
   const note = (gitDir: string) => {
     try {
-      const head = readRefUncached({ gitDir, commonDir: origin.commonDir }, "HEAD");
+      const head = readRefUncached({ ...origin, gitDir }, "HEAD");
       if (head?.target) found.set(head.target, gitDir);
       else for (const branch of returnBranches(gitDir)) found.set(branch, gitDir);
     } catch (error) {

@@ -5,6 +5,7 @@ import { command } from "../../../advice/command.ts";
 import { AgentqError } from "../../../errors.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { fsyncDirectory } from "../../objects/loose.ts";
+import { refStorageAt } from "../../refs/ref-storage.ts";
 
 /**
  * Reports a failed sync of a refs directory. Reading the refs again cannot show whether they are durable. Two errors
@@ -32,7 +33,8 @@ export function throwIfUnsynced(commonDir: string, cause: unknown): void {
 
 /** Makes the last move of `ref` durable, whoever made it. @throws `commit-uncertain` */
 export function syncRef(commonDir: string, ref: string): void {
-  for (let at = dirname(ref); at.startsWith("refs"); at = dirname(at)) {
+  const first = refStorageAt(commonDir) === "reftable" ? "reftable" : dirname(ref);
+  for (let at = first; at !== dirname(at); at = dirname(at)) {
     try {
       fsyncDirectory(join(commonDir, at));
     } catch (cause) {

@@ -19,6 +19,7 @@ import {
 import { dirname } from "node:path";
 import { withPackedRefs } from "../../../git/refs/packed-refs.ts";
 import { checkRefName } from "../../../git/refs/ref-name.ts";
+import { refStorageAt } from "../../../git/refs/ref-storage.ts";
 import { removePackedRef, updateRef } from "../../../git/refs/ref-update.ts";
 import { holdsCommit, openRepository } from "../../../git/repository/repository.ts";
 import { breakStaleLock } from "../../../git/transport/file/ref-lock.ts";
@@ -66,7 +67,7 @@ function namesOf(clone: string, submission: string) {
 
 function makeRef(clone: string, { submission, candidate }: SubmissionRecord): void {
   const { ref, path, temp } = namesOf(clone, submission);
-  if (existsSync(`${clone}/reftable`)) {
+  if (refStorageAt(clone) === "reftable") {
     return updateRef(openRepository(clone), { ref, new: candidate });
   }
   // Do not truncate the file: another process may be writing the same bytes and renaming it.
@@ -89,7 +90,9 @@ function makeRef(clone: string, { submission, candidate }: SubmissionRecord): vo
 
 function removeRef(clone: string, submission: string): void {
   const { ref, path, temp } = namesOf(clone, submission);
-  if (existsSync(`${clone}/reftable`)) return updateRef(openRepository(clone), { ref, new: null });
+  if (refStorageAt(clone) === "reftable") {
+    return updateRef(openRepository(clone), { ref, new: null });
+  }
   removeFile(temp);
   if (existsSync(path)) {
     removeFile(path);

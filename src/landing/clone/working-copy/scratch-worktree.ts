@@ -12,6 +12,7 @@ import type { Oid, Origin } from "../../../git/types.ts";
 import { headTree } from "../../../git/worktree/status.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { repositoryIgnores, workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { writeDetachedHead } from "../../../git/worktree/worktree-admin.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { temporaryDirectory } from "../../../platform/fs/temporary.ts";
 
@@ -36,7 +37,7 @@ export async function withScratchWorktree<T>(
       mkdirSync(gitDir);
       mkdirSync(workTree);
       writeFileSync(join(gitDir, "commondir"), `${commonDir}\n`);
-      writeFileSync(join(gitDir, "HEAD"), `${commit}\n`);
+      writeDetachedHead(commonDir, gitDir, commit);
       writeFileSync(join(workTree, ".git"), `gitdir: ${gitDir}\n`);
     });
     const worktree = openRepository(workTree);

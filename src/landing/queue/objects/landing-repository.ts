@@ -21,7 +21,7 @@ const FILTER = "blob:none";
 const DEPTH = RECENT_LANDINGS + 1;
 
 /**
- * The repository a lander works in: the clone, unless there is none, it is shallow or read-only, or it uses reftable.
+ * The repository a lander works in: the clone, unless there is none, or it is shallow or read-only.
  * Then it is a bare repository below `directory`, which is kept for the next time.
  * @param shallow the origin's shallow boundary, if known. It is recorded in the private repository, never in a clone.
  * @param filtering the origin's remote name, if the origin supports partial clone filters
@@ -37,7 +37,7 @@ export function landingRepository(
   format: ObjectFormat = clone?.objects.format ?? SHA1,
 ): Repository {
   if (
-    clone?.refStorage === "files" && clone.shallow.size === 0 &&
+    clone !== null && clone.shallow.size === 0 &&
     (shallow ?? []).every((oid) => clone.objects.has(oid)) && !isReadOnly(clone.commonDir)
   ) {
     // A later `git fetch --depth` in the clone would otherwise move merge bases and bring reverted changes back.

@@ -3,6 +3,7 @@ import fs from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { AgentqError } from "../../../errors.ts";
 import { readSparseIndex } from "../../../git/index/index-file.ts";
+import { readReflog } from "../../../git/refs/reflog.ts";
 import { isMarkedBare, refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";
 import { userWorktrees } from "../../../git/repository/user-worktrees.ts";
@@ -41,7 +42,13 @@ export function openWorktree({ path, gitDir }: Worktree): Repository {
 }
 
 /** When HEAD or one of the edited files last changed, in milliseconds since 1970. */
-export function lastChange({ path, gitDir }: Worktree, { paths }: Edits): number {
+export function lastChange(
+  { path, gitDir }: Worktree,
+  { paths }: Edits,
+  repository?: Repository,
+): number {
+  // With reftable, HEAD and its log share their files with other refs.
+  const moved = repository?.refStorage === "reftable" ? readReflog(repository)[0]?.seconds ?? 0 : 0;
   const files = openWorkTree(path);
   const stats = [
     ...["HEAD", "logs/HEAD"].map((name) =>
@@ -50,7 +57,7 @@ export function lastChange({ path, gitDir }: Worktree, { paths }: Edits): number
     ...paths.map((edited) => files.lstat(edited)),
   ];
   return Math.floor(
-    stats.reduce((newest, stat) => Math.max(newest, Number(stat?.mtimeMs ?? 0)), 0),
+    stats.reduce((newest, stat) => Math.max(newest, Number(stat?.mtimeMs ?? 0)), 1000 * moved),
   );
 }
 

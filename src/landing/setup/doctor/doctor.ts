@@ -174,7 +174,7 @@ async function lockChecks(
     const one = check(
       "origin-locks",
       locked.size > 0 ? "fail" : "warn",
-      found.map(({ path, owner }) => `${path}: ${owner}`).join("; "),
+      [...new Set(found.map(({ path, owner }) => `${path}: ${owner}`))].join("; "),
       [
         ...new Set(found.map(({ advice }) => advice)),
         locked.size > 0

@@ -2,7 +2,7 @@
 import { parseIdentity } from "../../../../git/objects/identity.ts";
 import { peel } from "../../../../git/objects/tag.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
-import { withPackedRefs } from "../../../../git/refs/packed-refs.ts";
+import { storedPeels } from "../../../../git/refs/refs.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
@@ -117,10 +117,10 @@ export async function citedCommits(submission: Submission): Promise<string | nul
     "Cite the commit that lands instead.";
 }
 
-function tagsAt({ refs, objects, commonDir }: Repository, commits: ReadonlySet<Oid>): string[] {
+function tagsAt(clone: Repository, commits: ReadonlySet<Oid>): string[] {
+  const { refs, objects } = clone;
   // This saves reading an object for each of a project's releases.
-  const packed = withPackedRefs(commonDir, (all) => all.list(TAGS));
-  const targets = new Map(packed.map(({ oid, peeled }) => [oid, peeled]));
+  const targets = storedPeels(clone, TAGS);
   return refs.list(TAGS)
     .filter(({ oid }) => commits.has(targets.get(oid) ?? orElse(oid, () => peel(objects, oid).oid)))
     .map(({ name }) => name.slice(TAGS.length));
