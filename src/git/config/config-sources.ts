@@ -14,6 +14,8 @@ export interface ConfigSources {
   readonly repository: {
     readonly gitDir: string;
     readonly commonDir: string;
+    /** The top of the work tree, if there is one. */
+    readonly workTree?: string | null;
     /** True when `extensions.worktreeConfig` is on. */
     readonly worktreeConfig: boolean;
     /** Returns the current branch (`refs/heads/x`), for `includeIf "onbranch:"`. */
@@ -65,8 +67,15 @@ export function createLoader(
   env: Env,
   remoteUrls: () => readonly string[],
 ) {
-  function matchesGitDir(pattern: string, file: string, ignoreCase: boolean): boolean {
-    if (!sources.repository) return false;
+  /** The paths that a `gitdir` or `worktree` condition is matched against. */
+  function placesOf(keyword: string): string[] {
+    const { gitDir, workTree } = sources.repository ?? {};
+    if (keyword.startsWith("gitdir")) return gitDir ? [resolve(gitDir), realOr(gitDir)] : [];
+    return workTree ? [realOr(workTree)] : [];
+  }
+
+  function matchesPlace(keyword: string, pattern: string, file: string): boolean {
+    const ignoreCase = keyword.endsWith("/i");
     let glob = expandHome(pattern, env);
     let literal = "";
     if (glob.startsWith("./")) {
@@ -76,7 +85,7 @@ export function createLoader(
     if (glob.endsWith("/")) glob += "**";
     const matcher = compileWildmatch(bytes(glob), { ignoreCase });
     const fold = (text: string) => ignoreCase ? text.toLowerCase() : text;
-    return [resolve(sources.repository.gitDir), realOr(sources.repository.gitDir)].some((dir) =>
+    return placesOf(keyword).some((dir) =>
       fold(dir).startsWith(fold(literal)) && matcher(bytes(dir.slice(literal.length)))
     );
   }
@@ -84,11 +93,13 @@ export function createLoader(
   function applies(condition: string, file: string): boolean {
     const colon = condition.indexOf(":");
     const pattern = condition.slice(colon + 1);
-    switch (condition.slice(0, colon)) {
+    const keyword = condition.slice(0, colon);
+    switch (keyword) {
       case "gitdir":
-        return matchesGitDir(pattern, file, false);
       case "gitdir/i":
-        return matchesGitDir(pattern, file, true);
+      case "worktree":
+      case "worktree/i":
+        return matchesPlace(keyword, pattern, file);
       case "onbranch": {
         const ref = sources.repository?.branch();
         if (!ref?.startsWith("refs/heads/")) return false;

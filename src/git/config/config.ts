@@ -6,6 +6,8 @@
  * A lookup of one value searches from the left and stops at the first match. All values of a key are listed
  * from the right, as in git, so the last one wins.
  */
+import { existsSync } from "node:fs";
+import { resolve } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { Input } from "../../platform/fs/inputs.ts";
 import { commandEntries } from "./config-command.ts";
@@ -43,6 +45,7 @@ export interface GitConfig {
 }
 
 const LEVELS: readonly ConfigLevel[] = ["system", "global", "local", "worktree", "command"];
+const OPTIONAL = ":(optional)";
 const NEAREST_FIRST = LEVELS.toReversed();
 
 /** Opens the configuration that git would see in the given repository, or outside any repository. */
@@ -51,6 +54,7 @@ export function openConfig(sources: ConfigSources): GitConfig {
   const levels = new Map<ConfigLevel, ConfigValue[]>();
   const lasts = new Map<ConfigLevel, Map<string, ConfigValue>>();
   let urls: string[] | null = null;
+  const optionalPaths: string[] = [];
 
   /** Remote URLs from files that are not themselves included by a remote URL condition, as in git. */
   function remoteUrls(): readonly string[] {
@@ -68,13 +72,23 @@ export function openConfig(sources: ConfigSources): GitConfig {
   }
   const load = createLoader(sources, env, remoteUrls);
 
+  /** A value `:(optional)PATH` stands for PATH if that exists. Otherwise the entry counts as absent. */
+  function withoutOptional(entry: ConfigEntry): ConfigEntry[] {
+    if (!entry.value?.startsWith(OPTIONAL)) return [entry];
+    const value = entry.value.slice(OPTIONAL.length);
+    const { workTree, gitDir = "." } = sources.repository ?? {};
+    const path = resolve(workTree ?? gitDir, expandHome(value, env));
+    optionalPaths.push(path);
+    return value !== "" && existsSync(path) ? [{ ...entry, value }] : [];
+  }
+
   function level(name: ConfigLevel): ConfigValue[] {
     let values = levels.get(name);
     if (!values) {
       const entries = name === "command"
         ? commandEntries(env)
         : filesOf(name, sources, env).flatMap((file) => load(file));
-      values = entries.map((entry) => ({ ...entry, level: name }));
+      values = entries.flatMap(withoutOptional).map((entry) => ({ ...entry, level: name }));
       levels.set(name, values);
     }
     return values;
@@ -141,9 +155,12 @@ export function openConfig(sources: ConfigSources): GitConfig {
     },
     entries: () => LEVELS.flatMap(level),
     inputs: () =>
-      LEVELS.flatMap(level).some(({ key }) => /^include(if\..*)?\.path$/s.test(key))
-        ? null
-        : LEVELS.flatMap((name) => filesOf(name, sources, env)).map((path) => ["text", path]),
+      LEVELS.flatMap(level).some(({ key }) => /^include(if\..*)?\.path$/s.test(key)) ? null : [
+        ...LEVELS.flatMap((name) => filesOf(name, sources, env)).map((
+          path,
+        ): Input => ["text", path]),
+        ...optionalPaths.map((path): Input => ["kind", path]),
+      ],
     reread: () => {
       const repository = sources.repository && { ...sources.repository, local: undefined };
       const current = openConfig({ ...sources, repository });

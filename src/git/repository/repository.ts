@@ -165,6 +165,7 @@ export function openRepository(start: string, options: OpenOptions = {}): Reposi
         repository: {
           gitDir,
           commonDir,
+          workTree,
           worktreeConfig: format.worktreeConfig,
           branch: () => refs.read("HEAD")?.target ?? null,
           local,
@@ -218,7 +219,13 @@ export function openConfigOnly(
     options.env ?? {},
   );
   const config = openConfig({
-    repository: { gitDir, commonDir, worktreeConfig: false, branch: () => null },
+    repository: {
+      gitDir,
+      commonDir,
+      workTree: workTree ?? dotGitParent,
+      worktreeConfig: false,
+      branch: () => null,
+    },
     env: process.env,
   });
   return { gitDir, commonDir, workTree: workTree ?? dotGitParent, config };

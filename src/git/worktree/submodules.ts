@@ -52,11 +52,21 @@ export function ignoresInFolder(
 }
 
 /** What `git status` is told to overlook in a submodule: `none`, `untracked`, `dirty` or `all`. */
-export function ignoreSetting({ config }: Repository, files: WorkTree, path: string): string {
+export function ignoreSetting(repository: Repository, files: WorkTree, path: string): string {
+  return ownIgnoreSetting(repository, files, path) ??
+    repository.config.get("diff.ignoreSubmodules") ?? "none";
+}
+
+/** The value of `submodule.NAME.ignore`. Unlike `diff.ignoreSubmodules`, it also applies to `git add`. */
+export function ownIgnoreSetting(
+  { config }: Repository,
+  files: WorkTree,
+  path: string,
+): string | null {
   const declared = readGitmodules(files);
   const key = pathKey(declared, path)?.replace(/path$/, "ignore");
-  const own = key && (config.get(key) ?? declared.findLast((entry) => entry.key === key)?.value);
-  return own ?? config.get("diff.ignoreSubmodules") ?? "none";
+  if (key === undefined) return null;
+  return config.get(key) ?? declared.findLast((entry) => entry.key === key)?.value ?? null;
 }
 
 /** Whether `.gitmodules` lists the path. */

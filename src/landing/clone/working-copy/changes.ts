@@ -23,6 +23,8 @@ import { readReflog } from "../../../git/refs/reflog.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { type Staged, type StageOptions, stageWorkTree } from "../../../git/worktree/stage.ts";
+import { ownIgnoreSetting } from "../../../git/worktree/submodules.ts";
+import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import { type AccidentOptions, findAccidents } from "./accidents.ts";
 import { readOutputs, readUnignored } from "./left-out.ts";
@@ -87,7 +89,9 @@ export function collectChanges(
     onBlob,
     takesSubmodule(checkedOut) {
       const { path } = checkedOut;
-      if (named.includes(path) || !isLeftBehind(checkedOut)) return true;
+      if (named.includes(path)) return true;
+      if (ownIgnoreSetting(repository, openWorkTree(workTree), path) === "all") return false;
+      if (!isLeftBehind(checkedOut)) return true;
       warnings.push(
         `the submodule ${quotePath(path)} is still at an earlier commit, which is not recorded. ` +
           `Run git submodule update, or record it with ${spell("commit", { message: "MSG" })} -- ${
