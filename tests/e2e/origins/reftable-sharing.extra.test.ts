@@ -8,9 +8,9 @@ import { updateRef } from "../../../src/git/refs/ref-update.ts";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { assertVerified, reftableRepo, tablesOf } from "../../git/reftable/helpers.ts";
 import { git, gitEnv, tempDir, write } from "../../helpers/git.ts";
-import { size } from "../../helpers/size.ts";
+import { sampleUntil, size } from "../../helpers/size.ts";
 import { makeAgent, runJson, start } from "../harness/agent.ts";
-import { countCalls, killAtCall, spread } from "../harness/faults.ts";
+import { countCalls, killAtCall } from "../harness/faults.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
 
@@ -102,8 +102,7 @@ scenario(
       "rename,renameat,renameat2,unlink,unlinkat,fsync",
     );
     let locksLeft = 0;
-    // The refs are written in the second half.
-    for (const call of spread(made.slice(size(made.length >> 1, 0)), 4)) {
+    for (const call of sampleUntil(made.toReversed(), made.length >> 2, () => locksLeft > 0)) {
       const agent = copy();
       assert.equal((await killAtCall(agent, args, call)).signal, "SIGKILL");
       const [head, parent] = git(agent.dir, "log", "-1", "--format=%H %P").split(" ");
