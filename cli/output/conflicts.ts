@@ -22,11 +22,14 @@ const nameOf = ({ task, commit, title }: ConflictCause): string =>
 /** Such as `README.md:3-7, changed by task 4 "Add search"`. A conflict without lines has its message. */
 export function describeConflict(
   { path, message, lines = [], changedBy = [] }: ExplainedConflict,
+  reason?: string,
 ): string {
   const who = changedBy.length > 0
     ? `, changed by ${abridged(changedBy.map(nameOf), " and ")}`
     : "";
-  if (lines.length > 0) return `${path}:${abridged(lines, ", ")}${who}`;
+  if (lines.length > 0) {
+    return `${path}:${abridged(lines, ", ")}${who}${reason ? `: ${reason}` : ""}`;
+  }
   return `${path}${who}${message && `: ${message}`}`;
 }
 
@@ -49,7 +52,7 @@ export function conflictReport(
         one.slice(file.length + 1)
       ),
       changedBy: hasOneCause ? [] : causesIn(file),
-    })
+    }, details.get(shownPath(file)))
   );
   if (files.length > MAX_FILES) items.push("… --json lists more");
   return [

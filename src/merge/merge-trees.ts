@@ -87,8 +87,8 @@ function report(
   return {
     clean: unmerged.length === 0 && !remarks.some(({ isConflict }) => isConflict),
     conflicts: unmerged.map(({ path, problems, regions = [] }) => {
-      const { type, message } = problems[0]!;
-      return { path, type, regions, message };
+      const { type, message, reason } = problems[0]!;
+      return { path, type, regions, message, ...reason !== undefined && { reason } };
     }),
     stages: unmerged.flatMap(stagesOf),
     messages: [...messages],

@@ -31,6 +31,8 @@ export interface Conflict {
   readonly regions: readonly string[];
   /** A sentence for people; paths in it are decoded. */
   readonly message: string;
+  /** Why merging by name left the conflict, in a few words. The message has them too. */
+  readonly reason?: string;
 }
 
 /** One unmerged index entry, as git would leave it (stages 1 base, 2 ours, 3 theirs). */
@@ -115,6 +117,8 @@ export interface ConflictResolver {
   ) => readonly [ours: Uint8Array, theirs: Uint8Array] | null;
   /** Returns other versions, which conflict, if the merge of lines would mislead. They are marked instead. */
   readonly realign?: (path: string, versions: Versions, isClean: boolean) => Versions | null;
+  /** Says in a few words why a conflict stands. Returns null if it does not know. */
+  readonly explain?: (path: string, versions: Versions) => string | null;
 }
 
 export type PathRules = Pick<MergeOptions, "attributes" | "renormalize">;

@@ -27,11 +27,11 @@ export function describeConflicts(
   // A directory that was renamed to two places is a conflict without an unmerged file.
   const items = conflicts.length === 0
     ? messages.map((message) => shownSentence(message, []))
-    : conflicts.slice(0, MAX_CONFLICTS).map(({ path, type, regions, message }) => {
+    : conflicts.slice(0, MAX_CONFLICTS).map(({ path, type, regions, message, reason }) => {
       const lines = regions.length > 0 ? `, lines ${abridged(regions)}` : "";
       const isPlain = ["content", "add/add", "binary"].includes(type);
-      const detail = isPlain ? "" : `: ${shownSentence(message, paths.map(pathText))}`;
-      return `${shown(path)} (${type}${lines})${detail}`;
+      const detail = isPlain ? reason : shownSentence(message, paths.map(pathText));
+      return `${shown(path)} (${type}${lines})${detail ? `: ${detail}` : ""}`;
     });
   const more = Math.max(conflicts.length, items.length) - MAX_CONFLICTS;
   const generated = regenerationAdvice(paths, generatorOf);

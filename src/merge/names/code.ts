@@ -11,7 +11,7 @@ import {
 import { type Continuation, splitStatements, type Statement } from "./statements.ts";
 
 /** The kinds of block whose entries can be merged. Functions and enums are not among them. */
-export type Scope = "file" | "class" | "interface" | "tests" | "imports";
+export type Scope = "file" | "class" | "struct" | "interface" | "tests" | "imports";
 
 /** What a statement declares. */
 export interface Declaration extends Identity {
@@ -19,7 +19,12 @@ export interface Declaration extends Identity {
   readonly body?: Scope | undefined;
   /** The offsets, in the statement, of a list of imported names. */
   readonly list?: readonly [start: number, end: number] | undefined;
+  /** Gives the entry its final identity, which may depend on its body and its decorators. */
+  readonly review?: (entry: Entry) => Identity;
 }
+
+/** The comments and decorators above a statement. */
+export type Above = Statement["prefix"];
 
 export interface Language extends Syntax {
   readonly continuation: Continuation;
@@ -27,11 +32,15 @@ export interface Language extends Syntax {
   readonly isIndented?: boolean;
   /** See {@link Block.splitsAtEdits}. */
   readonly splitsAtEdits?: boolean;
+  /** See {@link Block.isStrict}. */
+  readonly isStrict?: boolean;
+  /** The lines that open and close a body, if they are not braces. */
+  readonly body?: { readonly opener: RegExp; readonly closer: RegExp };
   /**
    * Returns null for a statement whose position may matter.
    * @param code is `text` with its comments and literals masked
    */
-  declarationOf(text: string, code: string, scope: Scope): Declaration | null;
+  declarationOf(text: string, code: string, scope: Scope, above?: Above): Declaration | null;
 }
 
 const MAX_DEPTH = 16;
@@ -82,7 +91,7 @@ function blockOf(
     const text = textOf(prefix) + textOf(lines);
     const declared = lines.length === 0
       ? null
-      : language.declarationOf(textOf(lines), codeOf(lines), scope);
+      : language.declarationOf(textOf(lines), codeOf(lines), scope, prefix);
     if (declared === null) {
       const kind = lines.length === 0 && !prefix.some(hasCode) ? "comment" : "statement";
       return { ...unnamed(kind, text), gap, text };
@@ -92,9 +101,11 @@ function blockOf(
     const open = list
       ? () => listBlock(statement, list)
       : body && (() => bodyBlock(statement, body, language, depth + 1));
-    return { kind, key, claims, gap, text, open, isJoinable: !!list };
+    const entry = { kind, key, claims, gap, text, open, isJoinable: !!list };
+    return { ...entry, ...declared.review?.(entry) };
   });
-  return { head: "", entries, separator: "", tail: split.rest, isAtTop: depth === 0 };
+  const { isStrict } = language;
+  return { head: "", entries, separator: "", tail: split.rest, isAtTop: depth === 0, isStrict };
 }
 
 function bodyBlock(
@@ -103,14 +114,15 @@ function bodyBlock(
   language: Language,
   depth: number,
 ): Block | null {
-  const opener = language.isIndented ? /:\s*$/ : scope === "imports" ? /\(\s*$/ : /\{\s*$/;
+  const usual = language.isIndented ? /:\s*$/ : scope === "imports" ? /\(\s*$/ : /\{\s*$/;
+  const { opener, closer } = language.body ?? { opener: usual, closer: /^\s*[})]+;?\s*$/ };
   const start = lines.findIndex(({ code }) => opener.test(code)) + 1;
   const end = language.isIndented ? lines.length : lines.length - 1;
   if (start === 0 || start > end) return null;
   if (!language.isIndented) {
     // The brackets that the first lines open must stay open until the last line.
     const inside = lines[start]!.depth;
-    if (!/^\s*[})]+;?\s*$/.test(lines[end]!.code) || lines[end]!.depth !== inside) return null;
+    if (!closer.test(lines[end]!.code) || lines[end]!.depth !== inside) return null;
     if (lines.slice(start, end).some((line) => line.depth < inside)) return null;
   }
   const block = blockOf(lines.slice(start, end), scope, language, depth);

@@ -9,8 +9,8 @@ import {
 } from "./code.ts";
 import { STATEMENT_CLAIM } from "./outline.ts";
 
-const SLASH_COMMENTS = /\/\/[^\r\n]*|\/\*[^]*?(?:\*\/|$)/;
-const QUOTED = /"(?:[^"\\\n]|\\[^])*"|'(?:[^'\\\n]|\\[^])*'/.source;
+export const SLASH_COMMENTS: RegExp = /\/\/[^\r\n]*|\/\*[^]*?(?:\*\/|$)/;
+export const QUOTED: string = /"(?:[^"\\\n]|\\[^])*"|'(?:[^'\\\n]|\\[^])*'/.source;
 const BRACE_CONTINUATION = {
   start: /^\s*([.?:|&{}()[\]>=,]|(else|catch|finally|where|extends|implements)\b)/,
   end: /(=>|[=.?:|&+*/-])$/,

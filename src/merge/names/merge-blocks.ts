@@ -2,6 +2,7 @@
  * Merges three versions of a block. Entries that nobody changed divide it into chunks. A chunk that both sides changed is
  * merged by line if possible, and otherwise by name. Every choice is symmetric, so the order of the sides does not matter.
  */
+import { groupBy } from "../../platform/group-by.ts";
 import { type Block, type Entry, renderEntries, STATEMENT_CLAIM, unnamed } from "./outline.ts";
 
 /** The base's version, and the versions of the two sides. */
@@ -11,11 +12,11 @@ export type Three<T> = readonly [base: T, left: T, right: T];
 export type LineMerge = (texts: Three<string>) => string | null;
 
 /** An entry with an id that is unique in its block. */
-interface Numbered extends Entry {
+export interface Numbered extends Entry {
   readonly id: string;
 }
 
-const mapThree = <T, U>([base, left, right]: Three<T>, convert: (one: T) => U): Three<U> => [
+export const mapThree = <T, U>([base, left, right]: Three<T>, convert: (one: T) => U): Three<U> => [
   convert(base),
   convert(left),
   convert(right),
@@ -31,13 +32,23 @@ export function pickChanged([base, left, right]: Three<string>): string | null {
 export function mergeBlocks(blocks: Three<Block>, mergeLines: LineMerge): string | null {
   const head = mergeLines(mapThree(blocks, (block) => block.head));
   const tail = mergeLines(mapThree(blocks, (block) => block.tail));
-  const lists = mapThree(blocks, (block) => withIds(block.entries));
-  if (head === null || tail === null || hasSharedClaim(lists)) return null;
-  const { separator } = blocks[0];
+  const lists = numbered(blocks);
+  const { separator, isStrict } = blocks[0];
+  const isClaimed = isStrict ? sharedClaims(lists).length > 0 : hasSharedClaim(lists);
+  if (head === null || tail === null || isClaimed) return null;
+  const [inBase, inLeft, inRight] = mapThree(lists, byId);
+  const addedByBoth = (entries: Numbered[]): string =>
+    entries.map(({ id }) => id).filter((id) => !inBase.has(id) && inLeft.has(id) && inRight.has(id))
+      .join();
   const merged: Entry[] = [];
   let isAtTop = blocks[0].isAtTop === true;
   for (const chunk of splitAtUnchanged(lists, blocks[0].splitsAtEdits)) {
-    const entries = mergeChunk(chunk, separator, isAtTop, mergeLines);
+    // What both sides add in different places would be there twice.
+    if (isStrict && addedByBoth(chunk[1]) !== addedByBoth(chunk[2])) return null;
+    // Only a comment or a statement has a special meaning in the first line. So has Kotlin's `@file`.
+    const isPlain = isStrict &&
+      chunk.flat().every(({ text }) => /^(?:\w|#\[|@(?!file))/.test(text));
+    const entries = mergeChunk(chunk, separator, isAtTop && !isPlain, mergeLines);
     isAtTop &&= firstCode(chunk[0]) === undefined;
     if (entries === null) return null;
     for (const entry of entries) merged.push(entry);
@@ -46,40 +57,69 @@ export function mergeBlocks(blocks: Three<Block>, mergeLines: LineMerge): string
   return head + renderEntries(entries, separator) + tail;
 }
 
-function withIds(entries: readonly Entry[]): Numbered[] {
+export function numbered(blocks: Three<Block>): Three<Numbered[]> {
+  const byKey = mapThree(blocks, ({ entries }) => groupBy(entries, ({ key }) => key));
+  // Overloads share a key, and so may two new extensions of a type. Their order does not say which is which.
+  function keyOf({ kind, key, text, open }: Entry): string {
+    const [base, left, right] = mapThree(byKey, (groups) => groups.get(key)?.length ?? 0);
+    const isRepeated = Math.max(base, left, right) > 1 &&
+      !(open && left === base && right === base);
+    const isNew = base === 0 && kind !== "member";
+    return blocks[0].isStrict && (isRepeated || isNew) ? text : key;
+  }
+  return mapThree(blocks, ({ entries }) => withIds(entries, keyOf));
+}
+
+function withIds(entries: readonly Entry[], keyOf: (entry: Entry) => string): Numbered[] {
   const seen = new Map<string, number>();
   return entries.map((entry) => {
-    const count = seen.get(entry.key) ?? 0;
-    seen.set(entry.key, count + 1);
-    return { ...entry, id: `${count} ${entry.key}` };
+    const key = keyOf(entry);
+    const count = seen.get(key) ?? 0;
+    seen.set(key, count + 1);
+    return { ...entry, id: `${count} ${key}` };
   });
 }
 
-const byId = (entries: readonly Numbered[]): Map<string, Numbered> =>
+export const byId = (entries: readonly Numbered[]): Map<string, Numbered> =>
   new Map(entries.map((entry) => [entry.id, entry]));
 
 /** The id of the first entry that is not a comment. */
 const firstCode = (entries: readonly Numbered[]): string | undefined =>
   entries.find(({ kind }) => kind !== "comment")?.id;
 
-/** Whether the sides give one name or value to different entries, or both add a statement anywhere in the block. */
-function hasSharedClaim([base, left, right]: Three<readonly Numbered[]>): boolean {
+/** The claims that a side adds, each with the id of its entry. */
+function newClaims(
+  base: readonly Numbered[],
+  side: readonly Numbered[],
+): [claim: string, id: string][] {
   const inBase = byId(base);
-  function newClaims({ id, kind, claims }: Numbered): string[] {
+  return side.flatMap(({ id, kind, claims }) => {
     const old = new Set(inBase.get(id)?.claims);
     const added = claims.filter((claim) => !old.has(claim));
-    return kind === "statement" && !inBase.has(id) ? [...added, STATEMENT_CLAIM] : added;
+    if (kind === "statement" && !inBase.has(id)) added.push(STATEMENT_CLAIM);
+    return added.map((claim): [string, string] => [claim, id]);
+  });
+}
+
+/** Whether the sides give one name or value to different entries, or both add a statement anywhere in the block. */
+function hasSharedClaim([base, left, right]: Three<readonly Numbered[]>): boolean {
+  const ofLeft = new Map(newClaims(base, left));
+  return newClaims(base, right).some(([claim, id]) => (ofLeft.get(claim) ?? id) !== id);
+}
+
+/** The claims that each side adds for an entry for which the other side does not. */
+export function sharedClaims([base, left, right]: Three<readonly Numbered[]>): string[] {
+  const [one, other] = [newClaims(base, left), newClaims(base, right)];
+  function only(own: typeof one, others: typeof one): Set<string> {
+    const common = new Set(others.map(String));
+    return new Set(own.filter((pair) => !common.has(String(pair))).map(([claim]) => claim));
   }
-  const ofLeft = new Map(
-    left.flatMap((entry) => newClaims(entry).map((claim) => [claim, entry.id] as const)),
-  );
-  return right.some((entry) =>
-    newClaims(entry).some((claim) => (ofLeft.get(claim) ?? entry.id) !== entry.id)
-  );
+  const ofRight = only(other, one);
+  return [...only(one, other)].filter((claim) => ofRight.has(claim));
 }
 
 /** Yields all entries in chunks. An entry that is the same in all three versions is a chunk of its own. */
-function* splitAtUnchanged(
+export function* splitAtUnchanged(
   lists: Three<Numbered[]>,
   splitsAtEdits = false,
 ): Generator<Three<Numbered[]>> {
@@ -166,12 +206,13 @@ function interleave(
 }
 
 /** Members come first, and one that continues a group comes before one that starts a group. */
-function compareNew(a: Entry, b: Entry): number {
+function compareNew(a: Numbered, b: Numbered): number {
   const rank = ({ kind }: Entry): number => kind === "member" ? 0 : 1;
   const lines = ({ gap }: Entry): number => gap.split("\n").length;
   const compare = (one: string, other: string): number => one < other ? -1 : Number(one > other);
   return rank(a) - rank(b) || lines(a) - lines(b) ||
-    compare(a.key.toLowerCase(), b.key.toLowerCase()) || compare(a.key, b.key);
+    compare(a.key.toLowerCase(), b.key.toLowerCase()) || compare(a.key, b.key) ||
+    compare(a.id, b.id);
 }
 
 /** A definition that was first in its block has no gap. Behind another one, it gets the gap that its neighbours have. */

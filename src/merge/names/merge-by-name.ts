@@ -1,6 +1,6 @@
 /**
  * Resolves a line conflict in which the two sides add or change different named things: imports, independent keys,
- * plain functions, tests, changelog entries and units of Markdown. docs/reference/conflicts.md lists what stays a conflict.
+ * functions, classes, tests, changelog entries and units of Markdown. docs/reference/conflicts.md lists what stays a conflict.
  */
 import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/objects/oid.ts";
@@ -10,6 +10,7 @@ import { hasSameEntries, isChangelog, mergeChangelog } from "./changelog.ts";
 import { mergeGroupedChangelog } from "./changelog-groups.ts";
 import { splitAtRelease, withoutStrayGaps } from "./changelog-review.ts";
 import { outlineCode } from "./code.ts";
+import { conflictReason } from "./conflict-reason.ts";
 import { outlineJson } from "./json.ts";
 import { keepBoth } from "./keep-both.ts";
 import { GO, GO_WITH_VALUES, JAVASCRIPT, PYTHON, RUST } from "./languages.ts";
@@ -19,6 +20,7 @@ import { isProse } from "./nesting.ts";
 import type { Outliner } from "./outline.ts";
 import { outlineToml } from "./toml.ts";
 import { orderLike, textsToMark } from "./unit-order.ts";
+import { widerOutliner } from "./wider-languages.ts";
 
 /** A larger file stays a conflict. */
 export const MAX_BYTES: number = 2 * 2 ** 20;
@@ -53,8 +55,14 @@ export function mergeByName(
 ): Uint8Array | null {
   const merged = mergeSaved(versions, mergerFor(path));
   if (merged !== null || branch?.mergesUnits?.(path) === false) return merged;
-  return mergeSaved(versions, unitMergerFor(path, branch));
+  const units = mergeSaved(versions, unitMergerFor(path, branch));
+  const outline = units === null ? widerOutlinerOn(branch, path) : null;
+  return outline === null ? units : mergeSaved(versions, outlineMerger(outline));
 }
+
+/** The wider rules get only what all others leave in conflict, so they change no result that an older lander has. */
+const widerOutlinerOn = (branch: BranchRules | undefined, path: string): Outliner | null =>
+  branch?.mergesDeclarations?.(path) === false ? null : widerOutliner(path);
 
 function mergeSaved(versions: Three<Uint8Array>, merge: Merger | null): Uint8Array | null {
   if (merge === null || isTooLarge(versions)) return null;
@@ -88,6 +96,8 @@ export interface BranchRules {
   closesReleases(): boolean;
   /** Whether Markdown units, changelog groups and a Go function beside a new variable are merged. They are by default. */
   mergesUnits?(path: string): boolean;
+  /** Whether the wider rules for source code apply, and a conflict has a reason. They do by default. */
+  mergesDeclarations?(path: string): boolean;
 }
 
 /**
@@ -102,9 +112,11 @@ export function byNameResolver(
 ): ConflictResolver {
   const onBranch = (path: string): string => savedText(branch!.read(path)).body;
   const merge: ConflictResolver = (path, versions) => {
-    const byName = appliesTo(path) ? mergeByName(path, versions, branch) : null;
-    if (!branch?.isList(path)) return byName;
-    const asList = mergeSaved(versions, (texts) => keepBoth(path, texts, onBranch(path)));
+    const asList = branch?.isList(path)
+      ? mergeSaved(versions, (texts) => keepBoth(path, texts, onBranch(path)))
+      : null;
+    const rules = asList === null ? branch : { ...branch!, mergesDeclarations: () => false };
+    const byName = appliesTo(path) ? mergeByName(path, versions, rules) : null;
     if (byName === null || asList === null) return byName ?? asList;
     // Merging by name can join two entries, but it does not keep the branch's order.
     return sortedLines(byName) === sortedLines(asList) ? asList : byName;
@@ -142,8 +154,15 @@ export function byNameResolver(
     const base = texts[0] === "" ? new Uint8Array() : savedLike(versions, texts[0]);
     return [base, savedLike(versions, texts[1]), savedLike(versions, texts[2])];
   };
+  const explain: ConflictResolver["explain"] = (path, versions) => {
+    const outline = appliesTo(path) && !isTooLarge(versions) ? widerOutlinerOn(branch, path) : null;
+    const [base, left, right] = outline === null
+      ? []
+      : bodiesOf(versions).map((text) => outline(text));
+    return base && left && right ? conflictReason([base, left, right], mergeLines) : null;
+  };
   const forBases = Object.assign(merge, { correct });
-  return Object.assign(mergeAndNote, { correct, dispute, realign, forBases });
+  return Object.assign(mergeAndNote, { correct, dispute, realign, explain, forBases });
 }
 
 /** Like `resolver`, but the new units of a merged page get the order that they have in another version of it. */

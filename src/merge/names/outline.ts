@@ -21,6 +21,8 @@ export interface Block {
   readonly isAtTop?: boolean;
   /** A definition that only one side has edited separates the changes above it from those below. */
   readonly splitsAtEdits?: boolean;
+  /** Entries that share a key are told apart by their text, and what both sides add must stand in one place. */
+  readonly isStrict?: boolean | undefined;
 }
 
 /**
@@ -38,6 +40,8 @@ export interface Identity {
   readonly key: string;
   /** The names and values that the entry takes. The two sides must not both add one of them. */
   readonly claims: readonly string[];
+  /** Its position matters, but it runs nothing and holds no value. */
+  readonly isInert?: boolean | undefined;
 }
 
 export interface Entry extends Identity {

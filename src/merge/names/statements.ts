@@ -16,6 +16,10 @@ export interface Continuation {
   readonly start: RegExp;
   /** Matches the code of a line that the next one continues. */
   readonly end: RegExp;
+  /** Whether a line has only decorators. By default, that is any line that begins with one. */
+  readonly isDecorator?: (code: string) => boolean;
+  /** Matches a line such as `#if`, whose indentation says nothing. */
+  readonly directive?: RegExp;
 }
 
 const DECORATOR = /^\s*(@|#\[)/;
@@ -25,7 +29,8 @@ export function splitStatements(
   lines: readonly SourceLine[],
   continuation: Continuation,
 ): { statements: Statement[]; rest: string } | null {
-  const first = lines.find(hasCode);
+  const { isDecorator = (code: string) => DECORATOR.test(code), directive } = continuation;
+  const first = lines.find((line) => hasCode(line) && !directive?.test(line.code));
   const [depth, indent] = first ? [first.depth, indentOf(first)] : [0, 0];
   const statements: Statement[] = [];
   /** Where the statement that is being read starts, has its own first line, and ends so far. */
@@ -61,7 +66,8 @@ export function splitStatements(
   }
 
   for (const [i, line] of lines.entries()) {
-    const isNested = line.depth > depth || indentOf(line) > indent;
+    const ownIndent = directive?.test(line.code) ? indent : indentOf(line);
+    const isNested = line.depth > depth || ownIndent > indent;
     if (!hasCode(line)) {
       const isAttached = current?.end === i && line.isInside;
       if (current && (isAttached || (isNested && !line.isInside && !isBlank(line)))) {
@@ -71,9 +77,9 @@ export function splitStatements(
     }
     const goesOn = isNested || line.isInside || continuation.start.test(line.code) ||
       continuation.end.test(previousCode);
-    if (!goesOn && (line.depth < depth || indentOf(line) < indent)) return null;
+    if (!goesOn && (line.depth < depth || ownIndent < indent)) return null;
     previousCode = line.code.trimEnd();
-    const own = DECORATOR.test(line.code) ? null : i;
+    const own = isDecorator(line.code) ? null : i;
     if (current && (goesOn || current.own === null)) {
       if (!goesOn) current.own = own;
       current.end = i + 1;

@@ -24,7 +24,12 @@ export interface ContentRequest {
 
 export type MergedContent =
   | { readonly verdict: "clean"; readonly data: Uint8Array }
-  | { readonly verdict: "conflict"; readonly data: Uint8Array; readonly regions: readonly string[] }
+  | {
+    readonly verdict: "conflict";
+    readonly data: Uint8Array;
+    readonly regions: readonly string[];
+    readonly reason?: string | null | undefined;
+  }
   | { readonly verdict: "binary" };
 
 type Method = "text" | "union" | "binary" | { readonly command: string };
@@ -76,7 +81,10 @@ export function* mergeFileContent(
     const marked = mergeTexts(...realigned, { labels, markerSize, style });
     return { verdict: "conflict", data: marked.data, regions: marked.regions };
   }
-  if (conflicts > 0) return { verdict: "conflict", data, regions };
+  if (conflicts > 0) {
+    const reason = contents.base.length > 0 ? resolver?.explain?.(path, versions) : null;
+    return { verdict: "conflict", data, regions, reason };
+  }
   return { verdict: "clean", data: resolver?.correct?.(path, versions, data) ?? data };
 }
 

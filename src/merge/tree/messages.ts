@@ -28,6 +28,10 @@ export const changedByBoth = (job: Labelled, path: string): Problem => ({
   message: `${both(job)} changed ${pathText(path)} in ways that conflict.`,
 });
 
+export function withReason({ type, message }: Problem, reason: string): Problem {
+  return { type, message: `${message.slice(0, -1)}: ${reason}.`, reason };
+}
+
 export const addedByBoth = (job: Labelled, path: string): Problem => ({
   type: "add/add",
   message: `${both(job)} added different versions of ${pathText(path)}.`,

@@ -45,6 +45,7 @@ export interface File extends Version {
 export interface Problem {
   readonly type: ConflictType;
   readonly message: string;
+  readonly reason?: string;
 }
 
 /** What the merge decided for one path. */

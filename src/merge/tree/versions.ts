@@ -84,7 +84,8 @@ export function* mergeVersions(job: FileJob, request: VersionRequest): Steps<Mer
   }
   const result = merged(db.write("blob", content.data));
   if (content.verdict === "clean") return result;
-  return { ...result, problems: [clash], regions: content.regions };
+  const problem = content.reason ? messages.withReason(clash, content.reason) : clash;
+  return { ...result, problems: [problem], regions: content.regions };
 }
 
 const NO_BYTES = new Uint8Array(0);

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { git } from "../../helpers/git.ts";
 import { size } from "../../helpers/size.ts";
-import { runJson } from "../harness/agent.ts";
+import { run, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 import { type MakeOrigin, overOne } from "../harness/transports.ts";
@@ -65,6 +65,32 @@ scenario("sync merges by name, and the gate accepts its merge", async () => {
   assert.equal((await runJson(agent, ["submit"])).warnings, undefined);
   assert.deepEqual(keys(), ["open", "print", "save"]);
 });
+
+overOne(
+  "https",
+  "with the settings of init, two methods land, and two constants say why not",
+  async (make) => {
+    const cart = (member: string) => ({
+      "Cart.java": `class Cart {\n  void clear() {}\n${member}}\n`,
+    });
+    const settings = initialSettings({ verify: [{ run: "true" }] }, null, false);
+    const origin = make({ files: { "agentq.json": JSON.stringify(settings), ...cart("") } });
+    const [first, second] = [await cloned(origin), await cloned(origin)];
+    pushed(origin, cart("  int LATE = 4;\n"));
+    await committed(first, cart("  void save() {}\n"), "Save carts");
+    await runJson(first, ["submit"]);
+    assert.match(git(origin.dir, "show", "main:Cart.java"), /LATE = 4;\n {2}void save/);
+    await committed(second, cart("  int TORN = 4;\n"), "Add a code");
+    const { stdout, stderr } = await run(second, ["submit"]);
+    assert.match(stdout + stderr, /Cart\.java:3-\d+.*: both sides add a value here\n/);
+    const { messages } = await runJson(
+      second,
+      ["merge-tree", "HEAD", "origin/main", "--by-name"],
+      1,
+    );
+    assert.match(messages[0], /in ways that conflict: both sides add a value here\.$/);
+  },
+);
 
 scenario("without the setting, or a check for the file, the conflict stays", async () => {
   for (
