@@ -24,6 +24,7 @@ type Declarations<Shape extends Record<string, z.ZodMiniType>> = {
 
 const SETTINGS: Declarations<typeof branchConfigSchema.shape> = {
   $schema: {},
+  branch: {},
   verify: { protects: "always", patternsIn: null },
   verifyTimeout: { protects: "always" },
   ticketCommands: { protects: "always" },

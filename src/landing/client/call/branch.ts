@@ -1,5 +1,5 @@
 /**
- * Decides which queue a command means when no branch is named. Every queue counts its tickets from 0, so a number alone
+ * What the clone and the origin know of the queue that a command means when no branch is named. Every queue counts its tickets from 0, so a number alone
  * is ambiguous.
  *
  * The outbox knows the branch of this clone's tickets until their results are reported. For a day after that, a file in
@@ -19,7 +19,14 @@ import { isOwn, isSameOrigin, type SubmitPlace } from "../../clone/outbox/matchi
 import { openOutbox, type SubmissionRecord } from "../../clone/outbox/submissions.ts";
 import { currentLine, lastSeenTip } from "../../clone/working-copy/switch/lines.ts";
 import type { Context } from "./context.ts";
-import { type LandingSession, openSession, placeOf, reaches, stateOrNull } from "./session.ts";
+import { defaultBranchOf } from "./default-branch.ts";
+import { placeOf, reaches, stateOrNull } from "./session.ts";
+import {
+  lastNamedBranch,
+  lastSeenHead,
+  trackedSetting,
+  worktreeSetting,
+} from "../../clone/working-copy/last-seen-default.ts";
 
 const MAX_AGE_MS = 24 * 3600_000;
 
@@ -103,32 +110,6 @@ export async function branchOfNumbers(context: Context): Promise<string | null> 
   }
 }
 
-/** Opens the queue that has this clone's ticket of that number, or else that of the worktree's branch. @throws `usage` */
-export async function openSessionOfTicket(
-  context: Context,
-  ticket: number,
-  options?: { cached: boolean },
-): Promise<LandingSession> {
-  const own = await ownBranches(context, ticket);
-  const ofLine = own.length === 0 ? await branchOfNumbers(context) : null;
-  if (ofLine) context.progress.line(`this work is for the branch ${ofLine}`);
-  const branch = own.length === 1 ? own[0] : ofLine;
-  // The rest of the call behaves as if the branch had been named.
-  if (branch) Object.assign(context, { branch });
-  const session = await openSession(context, options);
-  const { queue } = session;
-  if (branch && queue.isDefault) Object.assign(context, { branch: null });
-  const names = [...new Set(own.map((one) => one ?? queue.names.branchName))];
-  if (names.length > 1) {
-    throw whichBranch(`this clone has a ticket ${ticket} on ${names.join(" and on ")}`, names);
-  }
-  if (names.length === 0) await assertBranchIsClear(context, queue);
-  else if (!queue.isDefault) {
-    context.progress.line(`this clone's ticket ${ticket} is for the branch ${branch}`);
-  }
-  return session;
-}
-
 /** The branch of the remote that HEAD tracks. Null if there is none, or if the call names a branch. */
 function upstreamOf(context: Context): string | null {
   const clone = context.branch === null ? context.repositoryOrNull() : null;
@@ -147,14 +128,27 @@ export async function assertBranchIsClear(
   context: Context,
   { origin, names }: Pick<Queue, "origin" | "names">,
 ): Promise<void> {
+  if (context.branch !== null) return;
+  const usual = defaultBranchOf(origin);
+  const isNamed = usual !== null && usual.namedBy !== null;
+  assertSettingsAgree(context, names.branchName);
   const upstream = upstreamOf(context);
   if (upstream === null || upstream === names.branchName) return;
+  // A fresh clone tracks the origin's HEAD, whatever the settings say.
+  if (isNamed && upstream === usual.head) return;
   const ref = `${names.namespace}/${upstream}/queue`;
   const head = `refs/heads/${upstream}`;
   const { refs } = await origin.refs([ref, head, names.branch], context.signal);
   if (!refs.has(ref)) {
-    const { holdsOthersWork } = await import("./foreign-branch.ts");
-    if (!refs.has(head) || !holdsOthersWork(context, upstream, names.branchName)) return;
+    if (!refs.has(head)) return;
+    const { holdsOthersWork, isOwnBranch } = await import("./foreign-branch.ts");
+    if (isNamed && !isOwnBranch(context, upstream)) {
+      throw whichBranch(
+        `HEAD tracks ${upstream}, but the default branch is ${names.branchName}`,
+        [upstream, names.branchName],
+      );
+    }
+    if (!holdsOthersWork(context, upstream, names.branchName)) return;
     throw whichBranch(
       `HEAD tracks ${upstream}, whose commits from other clones would go to ${names.branchName} too`,
       [upstream, names.branchName],
@@ -178,13 +172,24 @@ export async function assertBranchIsClear(
   );
 }
 
+/** A branch that names itself, although the origin's HEAD says otherwise, would split the team. @throws `usage` */
+function assertSettingsAgree(context: Context, usual: string): void {
+  const clone = context.repositoryOrNull();
+  const own = clone && worktreeSetting(clone)?.branch;
+  if (!own || own === usual || trackedSetting(clone, context.remote, own)?.branch !== own) return;
+  throw whichBranch(
+    `the settings of ${own} name that branch, but the default branch is ${usual} until the settings there name another`,
+    [own, usual],
+  );
+}
+
 /** Only the origin knows whether HEAD's upstream has a queue, so an offline submission gets a warning instead. */
 export function offlineBranchWarnings(context: Context): string[] {
   const upstream = upstreamOf(context);
   if (upstream === null || /[/:]|^\./.test(context.remote)) return [];
-  const prefix = `refs/remotes/${context.remote}/`;
-  const head = context.repository().refs.read(`${prefix}HEAD`)?.target;
-  return !head || head === prefix + upstream ? [] : [
+  const clone = context.repository();
+  const usual = [lastSeenHead(clone, context.remote), lastNamedBranch(clone, context.remote)];
+  return usual.every((name) => name === null) || usual.includes(upstream) ? [] : [
     `HEAD tracks ${upstream}, but this submission is for the default branch. If that is wrong, ` +
     `withdraw it with ${spell("flush", { drop: "ID" })} and submit with --branch ${
       shellWord(upstream)

@@ -2,7 +2,7 @@
 import { isAgentqError } from "../../../errors.ts";
 import { isAncestor } from "../../../git/history/history.ts";
 import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
-import { requirementAt } from "../../settings/read-requirement.ts";
+import { requirementAt, requirementOfClone } from "../../settings/read-requirement.ts";
 import { isEnabled } from "../../settings/requires.ts";
 import { trackingRefOf } from "../../clone/working-copy/tracking.ts";
 import type { Context } from "./context.ts";
@@ -10,6 +10,16 @@ import type { Context } from "./context.ts";
 /** Whether the reflog of a tracking ref begins with the push that made the branch. A clone writes no entry. */
 export const wasCreatedByPush = (log: readonly ReflogEntry[]): boolean =>
   log.at(-1)?.message === "update by push" && log.at(-1)!.old === null;
+
+/** Whether HEAD's branch began in this clone, which then made `upstream` by pushing it. */
+export function isOwnBranch(context: Context, upstream: string): boolean {
+  const clone = context.repository();
+  const ref = trackingRefOf(clone, context.remote, upstream);
+  // A single-branch clone has no such ref for a branch that it has pushed.
+  if (ref !== null && !wasCreatedByPush(readReflog(clone, ref))) return false;
+  const first = readReflog(clone, clone.head().branch!).at(-1)?.message ?? "";
+  return !first.endsWith(`${context.remote}/${upstream}`);
+}
 
 /** Whether the clone got `upstream` by a fetch, with commits that `target` lacks. Always false below `requires` 0.5. */
 export function holdsOthersWork(context: Context, upstream: string, target: string): boolean {
@@ -19,7 +29,8 @@ export function holdsOthersWork(context: Context, upstream: string, target: stri
   if (!theirs || wasCreatedByPush(readReflog(clone, from!))) return false;
   try {
     if (tip && isAncestor(clone.objects, theirs, tip)) return false;
-    return isEnabled(requirementAt(clone.objects, tip || theirs), "foreignBranch");
+    return isEnabled(requirementAt(clone.objects, tip || theirs), "foreignBranch") ||
+      isEnabled(requirementOfClone(clone), "foreignBranch");
   } catch (error) {
     if (!isAgentqError(error, "object-missing")) throw error;
     return false;

@@ -1,8 +1,7 @@
-/** Gives a call the branch of the line of commits that HEAD is on. See working-copy/switch/lines.ts. */
+/** Finds the branch of the line of commits that HEAD is on. See working-copy/switch/lines.ts. */
 import { spell } from "../../../advice/spell.ts";
 import { isAgentqError } from "../../../errors.ts";
 import { commitsBetween, isAncestor, mergeBases } from "../../../git/history/history.ts";
-import { isRefName } from "../../../git/refs/ref-name.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -21,35 +20,29 @@ import {
   readNotes,
   writeNotes,
 } from "../../clone/working-copy/switch/notes.ts";
+import { lastNamedBranch, lastSeenHead } from "../../clone/working-copy/last-seen-default.ts";
+import type { QueueFacts } from "./choose-queue.ts";
 import type { Context } from "./context.ts";
 import type { Call } from "./options.ts";
+import { printableRemote } from "./session.ts";
 import { tasksOf } from "./tasks.ts";
 
-/**
- * From here on, the call behaves as if that branch had been named.
- * @param revision what the call is about. A commit outside HEAD is not on its line.
- * @throws `usage` if HEAD may be meant for either branch
- */
-export async function followLine(context: Call<unknown>, revision = "HEAD"): Promise<void> {
+/** @param revision what the call is about. A commit outside HEAD is not on its line. */
+export async function lineOf(
+  context: Call<unknown>,
+  revision: string,
+): Promise<QueueFacts["line"]> {
   const repository = context.repositoryOrNull();
-  if (!repository?.workTree) return;
+  if (!repository?.workTree) return undefined;
   if (hasSwitchJournal(repository)) {
     const { openWorkingCopy } = await import("../../clone/working-copy/state.ts");
     for (const warning of openWorkingCopy(repository).warnings) context.progress.warn(warning);
   }
   const line = context.namesBranch ? null : currentLine(repository, context.remote);
-  if (line === null || line.branch === context.branch) return;
-  if (!isInHead(repository, revision)) return;
-  const other = hasLeftLine(repository, line) ? line.usual : otherBranchIn(context, line);
-  if (other !== null) {
-    const { whichBranch } = await import("./branch.ts");
-    throw whichBranch(
-      `this work began on ${line.branch}, but HEAD now has commits that belong to ${other}`,
-      [other, line.branch],
-    );
-  }
-  Object.assign(context, { branch: line.branch });
-  context.progress.line(`this work is for the branch ${line.branch}`);
+  if (line === null || line.branch === context.branch) return undefined;
+  if (!isInHead(repository, revision)) return undefined;
+  const rival = hasLeftLine(repository, line) ? line.usual : otherBranchIn(context, line);
+  return { branch: line.branch, rival };
 }
 
 /**
@@ -100,13 +93,14 @@ export function syncOfHead(context: Context, branch: string): string {
 
 /** The branch that a command means in this clone if nothing names one. */
 export async function usualBranch(context: Context): Promise<string> {
-  const { config, refs } = context.repository();
-  const configured = process.env.AGENTQ_BRANCH || config.get("agentq.branch");
+  const clone = context.repository();
+  const configured = process.env.AGENTQ_BRANCH || clone.config.get("agentq.branch");
   if (configured) return configured;
-  const prefix = `refs/remotes/${context.remote}/`;
-  const known = isRefName(`${prefix}HEAD`) ? refs.read(`${prefix}HEAD`)?.target : null;
+  const named = lastNamedBranch(clone, printableRemote(context));
+  if (named) return named;
+  const known = lastSeenHead(clone, context.remote);
   // After a rename, `git fetch --prune` leaves it pointing to nothing.
-  if (known?.startsWith(prefix) && refs.get(known)) return known.slice(prefix.length);
+  if (known && clone.refs.get(`refs/remotes/${context.remote}/${known}`)) return known;
   const { head } = await (await context.origin()).refs(["refs/heads/main"], context.signal);
   return shortName(head ?? "main");
 }

@@ -2,6 +2,7 @@
 import type { Oid } from "../../../git/types.ts";
 import type { SubmitPlace } from "../../clone/outbox/matching.ts";
 import { orElse } from "../../clone/tasks/holdings.ts";
+import { trackedDefault } from "../../clone/working-copy/last-seen-default.ts";
 import { leadsTo } from "../../queue/objects/same-origin.ts";
 import type { Context } from "./context.ts";
 import type { LandingSession } from "./session.ts";
@@ -19,7 +20,11 @@ export function upstreamOf({ context, place, session }: View): Oid | null {
   const tip = session?.snapshot.tip;
   if (tip && clone.objects.has(tip)) return tip;
   const trackedBy = (remote: string): Oid | null =>
-    orElse(null, () => clone.refs.get(`refs/remotes/${remote}/${place.branch ?? "HEAD"}`));
+    orElse(
+      null,
+      () =>
+        clone.refs.get(`refs/remotes/${remote}/${place.branch ?? trackedDefault(clone, remote)}`),
+    );
   return trackedBy(context.remote) ??
     clone.config.subsections("remote").filter((name) => leadsTo(clone, name, place.url))
       .map(trackedBy).find(Boolean) ??

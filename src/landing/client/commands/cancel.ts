@@ -2,7 +2,8 @@
 import * as z from "zod/mini";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
-import { openSessionOfTicket, whichBranch } from "../call/branch.ts";
+import { whichBranch } from "../call/branch.ts";
+import { inQueueOfTicket } from "../call/queue-for.ts";
 import { type Call, text } from "../call/options.ts";
 import { type LandingSession, warnOfWeave } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
@@ -48,9 +49,18 @@ export async function run(
 ): Promise<Document> {
   const { reason = null } = OPTIONS.parse(options ?? {});
   assertValidReason(reason ?? "");
-  const isNamed = context.branch !== null;
-  const session = await openSessionOfTicket(context, ticket);
-  if (!isNamed) await assertOneBranchHas(context, session, ticket);
+  return await inQueueOfTicket(context, ticket, { cached: false }, async (call, session) => {
+    if (context.branch === null) await assertOneBranchHas(call, session, ticket);
+    return await cancel(call, session, ticket, reason);
+  });
+}
+
+async function cancel(
+  context: Call<Document>,
+  session: LandingSession,
+  ticket: number,
+  reason: string | null,
+): Promise<Document> {
   const needsLedger = mayBeShared(session.snapshot) || session.snapshot.claimsHead !== undefined;
   const task = needsLedger ? await taskOfTicket(context, session, ticket) : undefined;
   const isWithdrawn = task?.claim?.withdrawn.includes(ticket) && task.last.ticket === ticket;

@@ -7,6 +7,7 @@ import { cloneChecks } from "./doctor/clone.ts";
 import { privateDiskChecks, spaceCheck } from "../../setup/doctor/disk.ts";
 import { examineOrigin, unexamined } from "../../setup/doctor/doctor.ts";
 import { setupChecks } from "../../setup/doctor/setup.ts";
+import { defaultBranchChecks } from "./doctor/default-branch.ts";
 import { installationChecks } from "./doctor/installation.ts";
 import { machineAndState } from "./doctor/machine.ts";
 import type { DoctorDocument } from "../../reports/documents/schemas.ts";
@@ -38,6 +39,7 @@ async function originChecks(
     );
   }
   const clone = whole ? found.repository : null;
+  if (clone?.shallow.size === 0) context.needsTip = "in-clone";
   let origin: Origin | undefined;
   const open = async () =>
     origin = whole || found.config === null && found.problem === null
@@ -58,6 +60,7 @@ async function originChecks(
       onOpened: ({ origin, names }, { tip }) => read = { origin, branch: names.branchName, tip },
       signal,
     });
+    if (read) checks.push(...defaultBranchChecks(context, read.origin, clone));
     if (clone && hasState) checks.push(...await installationChecks(context, clone, read));
     if (origin?.directory) {
       const hint = "Free some space there: every ticket and landing is written to it.";

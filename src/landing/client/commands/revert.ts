@@ -49,6 +49,7 @@ export async function run(
 ): Promise<ResultDocument> {
   context.repository();
   context.rateLimitWaitMs = given.noWait ? 0 : given.waitTimeout * 1000;
+  context.needsTip = "for-lander";
   let session = await openSession(context);
   const { queue } = session;
   await assertBranchIsClear(context, queue);

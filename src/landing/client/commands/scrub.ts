@@ -2,7 +2,7 @@
 import * as z from "zod/mini";
 import { spell } from "../../../advice/spell.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
-import { followLine } from "../call/line.ts";
+import { inQueueFor } from "../call/queue-for.ts";
 import type { ScrubDocument } from "../../clone/guard/schemas.ts";
 import { scrub } from "../../clone/working-copy/scrub.ts";
 import { type Call, text } from "../call/options.ts";
@@ -17,11 +17,17 @@ export const OPTIONS = z.object({
   accept: z._default(z.array(text), []),
 });
 
-export async function run(
+export function run(
+  context: Call<ScrubDocument>,
+  options: z.output<typeof OPTIONS>,
+): Promise<ScrubDocument> {
+  return inQueueFor(context, { is: "worktree" }, (call) => scrubCommit(call, options));
+}
+
+async function scrubCommit(
   context: Call<ScrubDocument>,
   { revision = "HEAD", accept }: z.output<typeof OPTIONS>,
 ): Promise<ScrubDocument> {
-  await followLine(context);
   const repository = context.repository();
   const commit = resolveCommit(repository, revision);
   const session = await openSession(context).catch((error) =>

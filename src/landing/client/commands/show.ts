@@ -17,7 +17,7 @@ import type { ShowCommitDocument, ShowDocument } from "../../reports/documents/s
 import type { Context } from "../call/context.ts";
 import { type Call, callback, flag } from "../call/options.ts";
 import { type LandingSession, openSession, stateOrNull } from "../call/session.ts";
-import { openSessionOfTicket } from "../call/branch.ts";
+import { inQueueOfTicket } from "../call/queue-for.ts";
 import { findTasks } from "../../clone/tasks/task.ts";
 import { taskFactsOf } from "./overview/task-facts.ts";
 
@@ -29,15 +29,16 @@ export const OPTIONS = z.object({
 });
 type Options = Partial<z.output<typeof OPTIONS>>;
 
-export async function run(
+export function run(
   context: Call<ShowDocument>,
   options: Options,
   number: number,
 ): Promise<ShowDocument> {
-  const session = await openSessionOfTicket(context, number, { cached: true });
-  const document = await showTicket(context, session, options, number);
-  if (document.result?.blame === "ticket") await noteShown(context, session, document.result);
-  return document;
+  return inQueueOfTicket(context, number, { cached: true }, async (call, session) => {
+    const document = await showTicket(call, session, options, number);
+    if (document.result?.blame === "ticket") await noteShown(call, session, document.result);
+    return document;
+  });
 }
 
 /** An agent that has read its failure may submit the fix next, which must not become a task of its own. */

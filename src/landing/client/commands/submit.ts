@@ -6,12 +6,15 @@ import type { TicketFlags } from "../../clone/outbox/request.ts";
 import type { ResultDocument } from "../../reports/documents/schemas.ts";
 import { prepareRequest, requestOptions } from "../submission/prepare/candidate.ts";
 import { type Call, flag, integer, waitOptions } from "../call/options.ts";
+import { inQueueFor } from "../call/queue-for.ts";
 import { openSession } from "../call/session.ts";
 import { reportingWarnings } from "../call/warnings.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
 import type { Pipeline, Prepared } from "../submission/types.ts";
 import { TASK_NAME } from "../../clone/tasks/task.ts";
 import { aroundSubmit } from "./tasks/around.ts";
+import { notingQuestion } from "./tasks/open-question.ts";
+import { recoverTasks } from "./tasks/recover.ts";
 
 const taskOrTicket = z.optional(
   z.union(
@@ -52,10 +55,17 @@ type Options =
 export function run(context: Call<ResultDocument>, options: Options): Promise<ResultDocument> {
   assertValidKey(options.key);
   const noWait = options.noWait || options.background === true;
-  return reportingWarnings(
-    context,
-    () => aroundSubmit(context, options, () => submit(context, { ...options, noWait })),
-  );
+  return reportingWarnings(context, async () => {
+    context.repository();
+    await recoverTasks(context);
+    context.needsTip = noWait ? "in-clone" : "for-lander";
+    const inQueue = (call: Call<ResultDocument>): Promise<ResultDocument> =>
+      aroundSubmit(call, options, () => submit(call, { ...options, noWait }));
+    if (options.pr !== undefined) return await inQueue(context);
+    const { candidate: revision, replace, after } = options;
+    const subject = { is: "commit", revision, names: replace ?? after } as const;
+    return await notingQuestion(context, revision, () => inQueueFor(context, subject, inQueue));
+  });
 }
 
 async function submit(

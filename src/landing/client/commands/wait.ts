@@ -19,7 +19,7 @@ import { landerOptionsOf } from "../call/lander-setup.ts";
 import { type Call, waitOptions } from "../call/options.ts";
 import { deliverOutbox } from "../submission/deliver/saved.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue } from "../call/session.ts";
-import { openSessionOfTicket } from "../call/branch.ts";
+import { inQueueOfTicket } from "../call/queue-for.ts";
 import { createPipeline, followTicket } from "../submission/run.ts";
 import type { PipelineOptions } from "../submission/types.ts";
 import { tasksOf } from "../call/tasks.ts";
@@ -28,23 +28,37 @@ import { isOpen } from "../../clone/tasks/task.ts";
 
 export const OPTIONS = waitOptions;
 
+type Options =
+  & z.output<typeof OPTIONS>
+  & Pick<PipelineOptions, "stopsAt" | "offersReopen" | "ownTasks">
+  & { readonly openQueue?: () => Promise<LandingSession> };
+
 export async function run(
   context: Call<ResultDocument>,
-  options:
-    & z.output<typeof OPTIONS>
-    & Pick<PipelineOptions, "stopsAt" | "offersReopen" | "ownTasks">
-    & {
-      readonly openQueue?: () => Promise<LandingSession>;
-    },
+  options: Options,
   ticket: number,
 ): Promise<ResultDocument> {
   recoverUpdate(context);
-  // A wait starts no merge that the agent would have to finish, so it makes no further attempt.
-  const pipeline = createPipeline(context, { ...options, attempts: 1 });
+  context.onlyReads = true;
+  context.rateLimitWaitMs = options.waitTimeout * 1000;
   const submissions = await outboxOrNull(context);
   const listed = await submissions?.list({ undelivered: true });
-  const session =
-    await (options.openQueue?.() ?? openSessionOfTicket(context, ticket, { cached: true }));
+  const waitIn = (call: Call<ResultDocument>, session: LandingSession): Promise<ResultDocument> =>
+    waitFor(call, session, options, ticket, { submissions, listed });
+  return options.openQueue
+    ? await waitIn(context, await options.openQueue())
+    : await inQueueOfTicket(context, ticket, { cached: true }, waitIn);
+}
+
+async function waitFor(
+  context: Call<ResultDocument>,
+  session: LandingSession,
+  options: Options,
+  ticket: number,
+  { submissions, listed }: { submissions: Outbox | null; listed: SubmissionRecord[] | undefined },
+): Promise<ResultDocument> {
+  // A wait starts no merge that the agent would have to finish, so it makes no further attempt.
+  const pipeline = createPipeline(context, { ...options, attempts: 1 });
   const { queue } = session;
   const { budget } = pipeline;
   const limit = context.deliveryLimit ?? createDeliveryLimit(systemClock.monotonic() + budget.left);

@@ -2,19 +2,29 @@
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
-import { followLine } from "../call/line.ts";
+import { inQueueFor, type Subject } from "../call/queue-for.ts";
 import * as workingCopy from "../../clone/working-copy/mod.ts";
 import type { OutgoingOptions } from "../../clone/working-copy/outgoing.ts";
 import type { UpstreamOptions } from "../../clone/working-copy/upstream.ts";
 import { commitInClone } from "../submission/prepare/commit.ts";
 import { type Call, callback, flag, integer, text } from "../call/options.ts";
+import { guessedBranch } from "../call/session.ts";
 
-/** Builds a method that passes its document's warnings to `onProgress` and the document to `onResult`. */
+/**
+ * Builds a method that passes its document's warnings to `onProgress` and the document to `onResult`.
+ * @param subjectOf gives null if the method needs no queue
+ */
 function method<Schema extends z.ZodMiniObject, Document extends { warnings: string[] }>(
   OPTIONS: Schema,
+  subjectOf: (options: z.output<Schema>) => Subject | null,
   body: (context: Call<unknown>, options: z.output<Schema>) => Promise<Document>,
 ) {
-  async function run(context: Call<Document>, options: z.output<Schema>): Promise<Document> {
+  function run(context: Call<Document>, options: z.output<Schema>): Promise<Document> {
+    const subject = subjectOf(options);
+    if (subject === null) return runOn(context, options);
+    return inQueueFor(context, subject, (call) => runOn(call, options));
+  }
+  async function runOn(context: Call<Document>, options: z.output<Schema>): Promise<Document> {
     const document = await body(context, options);
     for (const warning of document.warnings) context.progress.warn(warning);
     await context.report(document);
@@ -26,6 +36,7 @@ function method<Schema extends z.ZodMiniObject, Document extends { warnings: str
 /** Selects the branch as `submit` does, so that a clone never catches up with one that it would not land on. */
 function upstreamOptions(context: Call<unknown>): UpstreamOptions {
   const { remote, branch, namespace, signal, progress } = context;
+  context.needsTip = "in-clone";
   async function checkBranch(chosen: string): Promise<void> {
     const { queueNames } = await import("../../queue/chain/names.ts");
     const { assertBranchIsClear } = await import("../call/branch.ts");
@@ -37,6 +48,7 @@ function upstreamOptions(context: Call<unknown>): UpstreamOptions {
   return {
     remote,
     branch,
+    guess: guessedBranch(context),
     namespace,
     signal,
     onProgress: progress.update,
@@ -46,8 +58,16 @@ function upstreamOptions(context: Call<unknown>): UpstreamOptions {
 
 export const clone = method(
   z.object({ url: text, directory: z.optional(text), depth: z.optional(integer(1)) }),
-  ({ branch, signal, progress }, { url, directory, depth }) =>
-    workingCopy.clone(url, { directory, depth, branch, signal, onProgress: progress.update }),
+  () => null,
+  ({ branch, namespace, signal, progress }, { url, directory, depth }) =>
+    workingCopy.clone(url, {
+      directory,
+      depth,
+      branch,
+      namespace,
+      signal,
+      onProgress: progress.update,
+    }),
 );
 
 export const diff = method(
@@ -58,12 +78,12 @@ export const diff = method(
     /** With `outgoing`, receives the commits before the first patch. */
     onCommits: callback<OutgoingOptions["onCommits"]>(),
   }),
+  ({ outgoing }) => outgoing ? { is: "commit" } : null,
   async (
     context,
     { outgoing, onPatch, onCommits },
   ) => {
     const { repository, origin, signal } = context;
-    if (outgoing) await followLine(context);
     if (!outgoing) return await workingCopy.diff(repository(), { signal, onPatch });
     const { diffOutgoing } = await import("../../clone/working-copy/outgoing.ts");
     const options = { ...upstreamOptions(context), onProgress: undefined, onPatch, onCommits };
@@ -81,8 +101,8 @@ export const commit = method(
     /** Generated files in which your own changes may be lost when they are regenerated. */
     drop: z.optional(z.array(text)),
   }),
+  ({ amend }) => amend ? { is: "worktree" } : null,
   async (context, { drop, ...options }) => {
-    if (options.amend) await followLine(context);
     return await commitInClone(context, {
       ...options,
       drops: drop,
@@ -97,6 +117,9 @@ export const sync = method(
     discard: flag,
     setAside: z.optional(z.array(text.check(z.minLength(1)))),
   }),
+  // The task that HEAD continues says nothing about a worktree that drops it.
+  ({ abort, discard, setAside }) =>
+    abort ? null : { is: discard || setAside?.length ? "worktree" : "commit" },
   async (context, { abort, discard, setAside = [] }) => {
     if (setAside.length > 0 && (abort || discard)) {
       throw new AgentqError("usage", "--set-aside cannot be combined with --abort or --discard", {
@@ -110,7 +133,6 @@ export const sync = method(
     }
     const repository = context.repository();
     if (abort) return await workingCopy.abortSync(repository);
-    await followLine(context);
     const named = setAside.map((revision) => resolveCommit(repository, revision));
     const options = {
       ...upstreamOptions(context),

@@ -23,14 +23,17 @@ import { isZeroOid, SHA1 } from "../../../git/objects/object-format.ts";
 import { absolutePath } from "../../../platform/fs/directory.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { buildInPlace, finishMove, UNFINISHED_CLONE } from "./destination.ts";
+import { defaultBranchOfClone } from "./first-branch.ts";
 import type { CloneDocument } from "./schemas.ts";
 import { findBoundary } from "../../queue/objects/deepen.ts";
 
 export interface CloneOptions {
   /** Must be empty or not exist. Default: the last part of the URL, in the current directory. */
   readonly directory?: string | undefined;
-  /** The branch to check out, and to submit to. Default: the origin's HEAD. */
+  /** The branch to check out, and to submit to. Default: the one that `agentq.json` names, else the origin's HEAD. */
   readonly branch?: string | null | undefined;
+  /** Where the queues' refs live. Default: `refs/weave`. */
+  readonly namespace?: string | undefined;
   /** Fetch only the last so many commits of that one branch. */
   readonly depth?: number | undefined;
   readonly signal?: AbortSignal | undefined;
@@ -92,7 +95,7 @@ function directoryFor(url: string): string {
 
 /** Builds the clone in the empty directory `path`, and returns warnings. */
 async function build(path: string, url: string, options: CloneOptions): Promise<string[]> {
-  const { signal, depth } = options;
+  const { signal, depth, namespace = "refs/weave" } = options;
   const remote = `[remote "origin"]\n\turl = ${quoteConfig(url)}\n`;
   const settings = { bare: false, branch: "main", config: probeFileSystem(path) + remote };
   const gitDir = initRepository(path, settings);
@@ -105,7 +108,7 @@ async function build(path: string, url: string, options: CloneOptions): Promise<
   });
   try {
     options.onProgress?.(`cloning ${origin.url}`);
-    const advertised = await origin.refs([HEADS, "refs/tags/"], signal);
+    const advertised = await origin.refs([HEADS, "refs/tags/", `${namespace}/`], signal);
     const format = await origin.objectFormat?.(signal) ?? SHA1;
     if (format !== repository.objects.format) {
       // The repository had to exist first, because settings that reach the origin may depend on it (`includeIf`).
@@ -118,12 +121,12 @@ async function build(path: string, url: string, options: CloneOptions): Promise<
       name !== `${HEADS}HEAD` && !isZeroOid(oid)
     );
     const main = advertised.head?.startsWith(HEADS) ? advertised.head.slice(HEADS.length) : "main";
-    const branch = checkBranchName(options.branch || main);
-    const tip = new Map(all).get(HEADS + branch) ?? null;
+    let branch = checkBranchName(options.branch || main);
+    const tips = new Map(all);
     const branches = all.filter(([name]) => name.startsWith(HEADS)).map(([name]) =>
       name.slice(HEADS.length)
     );
-    if (tip === null && branches.length > 0) {
+    if (!tips.has(HEADS + branch) && branches.length > 0) {
       throw new AgentqError(
         "branch-unknown",
         `${origin.url} has no branch ${JSON.stringify(branch)}.`,
@@ -132,14 +135,31 @@ async function build(path: string, url: string, options: CloneOptions): Promise<
         },
       );
     }
-    const refs = depth === undefined ? all : all.filter(([name]) => name === HEADS + branch);
-    const fetched = depth === undefined ? "*" : branch;
-    const config = `\tfetch = ${quoteConfig(`+${HEADS}${fetched}:${REMOTES}${fetched}`)}\n` +
+    const followed = new Set([branch]);
+    const wanted = () =>
+      depth === undefined ? all : all.filter(([name]) => followed.has(name.slice(HEADS.length)));
+    const fetchWanted = (): Promise<Set<Oid>> =>
+      fetchAll(repository, origin, [...new Set(wanted().map(([, oid]) => oid))], options);
+    let boundary = tips.has(HEADS + branch) ? await fetchWanted() : new Set<Oid>();
+    let usual = main;
+    if (branch === main && tips.has(HEADS + main)) {
+      const listed = { head: main, namespace, refs: advertised.refs };
+      const found = await defaultBranchOfClone(repository, origin, listed, signal);
+      // The next command explains a problem.
+      if (!found.problem) usual = found.branch;
+    }
+    if (!options.branch && usual !== main) {
+      followed.add(branch = usual);
+      if (depth !== undefined) boundary = await fetchWanted();
+    }
+    const [refs, tip] = [wanted(), tips.get(HEADS + branch) ?? null];
+    const config = (depth === undefined ? ["*"] : [...followed])
+      .map((name) => `\tfetch = ${quoteConfig(`+${HEADS}${name}:${REMOTES}${name}`)}\n`).join("") +
       `[branch "${branch.replaceAll('"', '\\"')}"]\n\tremote = origin\n\tmerge = ${
         quoteConfig(HEADS + branch)
       }\n` +
       // Otherwise `submit` would land this branch's commits on the default branch.
-      (branch === main ? "" : `[agentq]\n\tbranch = ${quoteConfig(branch)}\n`);
+      (branch === usual ? "" : `[agentq]\n\tbranch = ${quoteConfig(branch)}\n`);
     const write = (name: string, content: string | Uint8Array, flag = "w") =>
       writingTo(join(gitDir, name), () => fs.writeFileSync(join(gitDir, name), content, { flag }));
     write("config", config, "a");
@@ -147,12 +167,6 @@ async function build(path: string, url: string, options: CloneOptions): Promise<
     write("info/exclude", `${UNFINISHED_CLONE}*\n`);
     if (tip === null) return ["the origin is empty"];
 
-    const boundary = await fetchAll(
-      repository,
-      origin,
-      [...new Set(refs.map(([, oid]) => oid))],
-      options,
-    );
     if (boundary.size > 0) {
       write(
         "shallow",

@@ -33,6 +33,7 @@ import { forgetDeletedOutputs, trackOutput } from "./output-records.ts";
 import { finishRebuild } from "./rebuild/conflict.ts";
 import type { CommitDocument } from "./schemas.ts";
 import { describeChange, openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
+import { lastNamedBranch } from "./last-seen-default.ts";
 
 export interface CommitOptions extends HookOptions {
   /** May be left out when amending or when concluding a merge. */
@@ -224,7 +225,8 @@ export function isOnBranch(
   const { objects, refs } = repository;
   const current = repository.head().branch;
   // A clone of an empty repository has no origin/HEAD.
-  const names = branch ? [branch] : ["HEAD", current?.replace(/^refs\/heads\//, "") ?? "HEAD"];
+  const named = branch || lastNamedBranch(repository, remote);
+  const names = named ? [named] : ["HEAD", current?.replace(/^refs\/heads\//, "") ?? "HEAD"];
   const tip = names.map((name) => `refs/remotes/${remote}/${name}`).filter((ref) => isRefName(ref))
     .map((ref) => refs.get(ref)).find((oid) => oid !== null);
   return tip !== undefined && objects.has(tip) && isAncestor(objects, commit, tip);

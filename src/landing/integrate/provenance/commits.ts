@@ -53,6 +53,14 @@ export function summaryOf(objects: CommitReader, oid: Oid): Summary {
 export const parentsOf = (objects: CommitReader, oid: Oid): readonly Oid[] =>
   commitInfo(objects, oid).parents;
 
+/** Whether the commit is a merge that has exactly the files of what it merged, as a release has. */
+export function addsNothing(objects: CommitReader, oid: Oid): boolean {
+  const parents = parentsOf(objects, oid);
+  const { tree } = summaryOf(objects, oid);
+  return parents.length > 1 &&
+    parents.slice(1).some((one) => objects.has(one) && summaryOf(objects, one).tree === tree);
+}
+
 export const hasCommit = (objects: CommitReader, oid: Oid): boolean =>
   objects.has(oid) && objects.stat(oid).type === "commit";
 

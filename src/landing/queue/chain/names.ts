@@ -33,6 +33,12 @@ export const claimsRef = ({ namespace, branchName }: QueueNames): string =>
 export const checkpointRef = ({ namespace, branchName }: QueueNames): string =>
   `${namespace}/${branchName}/spec/checkpoint`;
 
+/** The branches that have a queue, according to these ref names. */
+export function queuedBranches(namespace: string, refs: Iterable<string>): string[] {
+  return [...refs].filter((ref) => ref.startsWith(`${namespace}/`) && ref.endsWith("/queue"))
+    .map((ref) => ref.slice(namespace.length + 1, -"/queue".length));
+}
+
 /** Whoever publishes a multiple of this many results writes a checkpoint. */
 export const CHECKPOINT_EVERY = 16;
 

@@ -21,16 +21,17 @@ type ProjectSettings = Omit<DetectedSettings, "verify"> & {
   readonly verify: readonly (Entry | HostedCheck)[];
 };
 
-export type InitialSettings = ProjectSettings & typeof RECOMMENDED;
+export type InitialSettings = ProjectSettings & typeof RECOMMENDED & { readonly branch?: string };
 
 /** @param isChosen the user named the local check, so it stays even if the host's CI tests the project */
 export function initialSettings(
   detected: DetectedSettings<Entry>,
   hosted: HostedCheck | null,
   isChosen: boolean,
+  branch?: string,
 ): InitialSettings {
   const { requires: _, ...project } = projectSettings(detected, hosted, isChosen);
-  return { requires: "0.15", ...project, ...RECOMMENDED };
+  return { requires: "0.15", ...(branch && { branch }), ...project, ...RECOMMENDED };
 }
 
 function projectSettings(

@@ -1,10 +1,10 @@
 /** `status N` and `status --key`: what has become of one task. */
 import * as z from "zod/mini";
 import { AgentqError } from "../../../../errors.ts";
-import { openSessionOfTicket } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import { assertValidKey } from "../../call/key.ts";
 import type { Call } from "../../call/options.ts";
+import { inQueueOfTicket, withBranchOf } from "../../call/queue-for.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { findResult } from "../../../queue/chain/early.ts";
 import { nullIfGap } from "../../../queue/chain/messages.ts";
@@ -24,9 +24,24 @@ export async function run(
   ticket: number,
 ): Promise<TaskStatusDocument> {
   assertValidKey(key);
-  const { session, task } = key === undefined
-    ? await findNumber(context, ticket)
-    : await findKey(context, key);
+  if (key === undefined) return await inQueueOfTicket(context, ticket, { cached: true }, ofNumber);
+  const found = await findKey(context, key);
+  return await withBranchOf(found.call, () => report(found));
+
+  async function ofNumber(
+    call: Call<TaskStatusDocument>,
+    session: LandingSession,
+  ): Promise<TaskStatusDocument> {
+    const [task] = await tasksOfResults(call, session, [{ ticket }]);
+    if (task) return await report({ call, session, task });
+    const message = `${session.queue.names.branchName} has no task ${ticket}`;
+    throw new AgentqError("task-unknown", message, { details: { number: ticket } });
+  }
+}
+
+async function report(
+  { call: context, session, task }: FoundTask<TaskStatusDocument>,
+): Promise<TaskStatusDocument> {
   const document = {
     ...task,
     onBranch: await isOnBranch(context, session, task),
@@ -70,13 +85,4 @@ async function isOnBranch(
     if (await undoneSince(context, session, landing)) return false;
   } else if (state === "reverted") return false;
   return presence?.hasAllLines ? true : null;
-}
-
-async function findNumber(context: Call<unknown>, ticket: number): Promise<FoundTask> {
-  const session = await openSessionOfTicket(context, ticket, { cached: true });
-  const [task] = await tasksOfResults(context, session, [{ ticket }]);
-  if (task) return { session, task };
-  throw new AgentqError("task-unknown", `${session.queue.names.branchName} has no task ${ticket}`, {
-    details: { number: ticket },
-  });
 }

@@ -4,7 +4,7 @@ import { spell } from "../../../../advice/spell.ts";
 import { AgentqError } from "../../../../errors.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { systemClock } from "../../../../platform/clock.ts";
-import { openSessionOfTicket } from "../../call/branch.ts";
+import { inQueueOfTicket } from "../../call/queue-for.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { type Call, callback, flag, waitOptions } from "../../call/options.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
@@ -63,13 +63,26 @@ interface Held {
 }
 
 /** @throws `ticket-unknown`, `ticket-replaced`, `nothing-to-approve`, `not-approved` */
-export async function run(
+export function run(
   context: Call<ResultDocument>,
   options: Options,
   number: number,
 ): Promise<ResultDocument> {
+  return inQueueOfTicket(
+    context,
+    number,
+    { cached: false },
+    (call, session) => approve(call, session, options, number),
+  );
+}
+
+async function approve(
+  context: Call<ResultDocument>,
+  session: LandingSession,
+  options: Options,
+  number: number,
+): Promise<ResultDocument> {
   const { signal } = context;
-  const session = await openSessionOfTicket(context, number);
   const { queue } = session;
   const pipeline = createPipeline(context, { ...options, attempts: 1 });
   // An approval is for the commit that was read, so a ticket that needs one never stands for a later one.

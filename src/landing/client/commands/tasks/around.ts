@@ -3,7 +3,7 @@ import { isAgentqError } from "../../../../errors.ts";
 import { isAncestor } from "../../../../git/history/history.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { isReadOnly } from "../../../../platform/fs/read-only.ts";
-import { followLine, noteLine } from "../../call/line.ts";
+import { noteLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -23,7 +23,6 @@ import {
 import type { SyncDocument } from "../../../clone/working-copy/schemas.ts";
 import { readNotes, writeNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { callOn, ownTasks } from "./find.ts";
-import { recoverTasks } from "./recover.ts";
 import { refreshWaiting, unseenRefusals } from "./reminders.ts";
 
 interface SubmitOptions {
@@ -46,8 +45,6 @@ export async function aroundSubmit(
   const message = options.message ?? null;
   const isOfHead = repository.workTree !== null && options.candidate === undefined &&
     options.pr === undefined;
-  await recoverTasks(context);
-  if (options.pr === undefined) await followLine(context, options.candidate);
   if (isOfHead && readNotes(repository).restored) {
     (await import("./detour.ts")).refuseRepeatedRepair(tasksOf(context), message);
   }

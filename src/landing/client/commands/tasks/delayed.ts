@@ -145,6 +145,7 @@ async function attempt(call: Call<unknown>, before: Task): Promise<boolean> {
 
 async function send(call: Call<unknown>, name: string): Promise<void> {
   const store = tasksOf(call);
+  call.needsTip = "in-clone";
   const session = await openSession(call, { cached: true });
   // A push whose response was lost may have given it a ticket.
   await refreshTasks(store, session, call.signal);

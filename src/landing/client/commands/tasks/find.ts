@@ -4,7 +4,7 @@ import { shellWord } from "../../../../advice/shell-word.ts";
 import { spell, withCallerFlags } from "../../../../advice/spell.ts";
 import { AgentqError } from "../../../../errors.ts";
 import { queueFlagsOf } from "../../call/caller.ts";
-import { type Context, createContext } from "../../call/context.ts";
+import { type Context, createContext, followingSettings } from "../../call/context.ts";
 import { type Call, integer, text } from "../../call/options.ts";
 import { printableRemote, worktreeOf } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
@@ -83,7 +83,7 @@ export function callOn<Document>(context: Call<Document>, queue: QueueAddress): 
     state: context.isDefaultState ? undefined : context.stateDirectory,
   };
   const clone = Object.assign(() => context.repository(), { problem: () => null, close() {} });
-  const inner = createContext(settings, clone, context.signal, context.progress);
+  const inner = followingSettings(createContext(settings, clone, context.signal, context.progress));
   context.defer(inner.close);
   const { given, report, aside, updateTasks, deliveryLimit } = context;
   const shared = { given, report, aside, updateTasks, deliveryLimit };

@@ -7,6 +7,7 @@ import { tasksOf } from "../../call/tasks.ts";
 import { openQueue } from "../../../queue/chain/snapshot.ts";
 import { ledgerFrom } from "../../submission/sharing/lookup.ts";
 import { TASK_REFS } from "../../../clone/tasks/store.ts";
+import { queuedBranches } from "../../../queue/chain/names.ts";
 
 /**
  * @param onLost receives the error's text instead, for a command that only reads
@@ -47,12 +48,7 @@ async function importDamaged(context: Context): Promise<void> {
     printableRemote(context),
   ];
   const { refs } = await origin.refs([`${namespace}/`], signal);
-  for (
-    const ref of [...refs.keys()].filter((one) =>
-      one.startsWith(`${namespace}/`) && one.endsWith("/queue")
-    )
-  ) {
-    const branch = ref.slice(namespace.length + 1, -"/queue".length);
+  for (const branch of queuedBranches(namespace, refs.keys())) {
     const view = { ...await openQueue(origin, { namespace, branch, remote, signal }), remote };
     const damaged = store.damaged();
     // The ledger has parents first.

@@ -16,6 +16,7 @@ export const OPTIONS = z.object({});
 
 export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
   return reporting(context, async () => {
+    context.needsTip = "in-clone";
     const { branch, tip } = await fetchTip(context, context.branch);
     const worktree = await openWorktree(context);
     const keep = await leftBehind(worktree);

@@ -1,7 +1,7 @@
 /** Chooses the task that `reopen` takes over from another clone, and records it here. */
 import { spell } from "../../../../advice/spell.ts";
 import { formatDuration } from "../../../../platform/format.ts";
-import { assertBranchIsClear, branchOfNumbers } from "../../call/branch.ts";
+import { assertBranchIsClear } from "../../call/branch.ts";
 import type { Context } from "../../call/context.ts";
 import { readingTrees } from "../../call/read-trees.ts";
 import type { LandingSession } from "../../call/session.ts";
@@ -30,6 +30,8 @@ import { awaitsChanges, lastTicket, type Task, tasksAbove } from "../../../clone
 import type { Outcome } from "./document.ts";
 import { ownTasks } from "./find.ts";
 import { openTaskQueue } from "./withdraw.ts";
+import type { Call } from "../../call/options.ts";
+import { inQueueFor } from "../../call/queue-for.ts";
 
 /** The ledger that `reopen --next` goes by. Below `requires` 0.9, it also offers a revert that conflicts. */
 export async function ledgerForRepairs(context: Context, session: LandingSession): Promise<Ledger> {
@@ -59,8 +61,11 @@ export function isFreeToTake(context: Context, task: SharedTask, own: readonly T
 }
 
 /** The task of a ticket, or the one below it that has to be repaired first. @throws `ticket-unknown` */
-export async function takeNamed(context: Context, ticket: number): Promise<Task> {
-  Object.assign(context, { branch: await branchOfNumbers(context) ?? context.branch });
+export function takeNamed<Document>(context: Call<Document>, ticket: number): Promise<Task> {
+  return inQueueFor(context, { is: "number" }, (call) => takeFromQueue(call, ticket));
+}
+
+async function takeFromQueue(context: Context, ticket: number): Promise<Task> {
   const session = await openTaskQueue(context);
   await assertBranchIsClear(context, session.queue);
   const { ledger, task: named } = await findInLedger(context, session, ticket);

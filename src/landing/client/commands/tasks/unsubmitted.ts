@@ -25,6 +25,7 @@ import { outsideTasks, unlandedInHead } from "../overview/unsubmitted.ts";
 import { describeDraft } from "./carry.ts";
 import { nextSubmit } from "./document.ts";
 import { ANY_BRANCH, ownTasks, worktreeName } from "./find.ts";
+import { openQuestion } from "./open-question.ts";
 import type { Verdict } from "./wait/view.ts";
 import { openWorkingCopy } from "../../../clone/working-copy/state.ts";
 import {
@@ -52,7 +53,8 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     lastSeenTip(clone, remote, trackedBy(clone, remote, local) ?? "HEAD");
   const tasks = tasksOf(context).list();
   const ahead = outsideTasks(clone, unlandedCommits(clone, tasks, head, tip), tasks);
-  if (!await demandsFinishedWork(context, tip ?? head)) {
+  const question = openQuestion(context);
+  if (!question && !await demandsFinishedWork(context, tip ?? head)) {
     if (markedBare) context.progress.warn(`${markedBare.message} ${markedBare.hint}`);
     warnOfUnsubmitted(context, tip ? ahead : []);
     return DONE;
@@ -74,10 +76,14 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   const drafts = listDrafts(clone).filter((draft) =>
     draft.worktree === worktreeName(context) && hasOwnWork(context, draft)
   );
-  if (commits.length + files.length + drafts.length === 0) return DONE;
+  const leave = spell("wait", { leaveUnsubmitted: true }, ANY_BRANCH);
+  if (commits.length + files.length + drafts.length === 0) {
+    if (!question?.isOfOtherWork) return DONE;
+    const hint = `${question.text}\nIf it should not land, run ${leave}`;
+    return { outcome: "refused", hint, command: null };
+  }
 
   const edited = files.filter((path) => !submodules.some((work) => work.path === path));
-  const leave = spell("wait", { leaveUnsubmitted: true }, ANY_BRANCH);
   const isHere = commits.length + files.length > 0;
   // A submit without a message would count as a repeat of the repair that brought this work back.
   const { restored } = readNotes(clone);

@@ -2,6 +2,7 @@
 import * as z from "zod/mini";
 import { assertValidKey } from "../../call/key.ts";
 import { type Call, waitOptions } from "../../call/options.ts";
+import { withBranchOf } from "../../call/queue-for.ts";
 import { openSession } from "../../call/session.ts";
 import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
 import { findKey } from "../overview/find-key.ts";
@@ -16,12 +17,14 @@ export async function run(
 ): Promise<ResultDocument> {
   assertValidKey(key);
   context.rateLimitWaitMs = options.waitTimeout * 1000;
-  const { task: { ticket, branch }, isElsewhere } = await findKey(context, key);
+  const { call, task: { ticket, branch }, isElsewhere } = await findKey(context, key);
   const withBranch = (result: ResultDocument): ResultDocument =>
     isElsewhere ? { ...result, branch } : result;
-  const { report } = context;
-  Object.assign(context, { report: (result: ResultDocument) => report(withBranch(result)) });
+  const { report } = call;
+  Object.assign(call, { report: (result: ResultDocument) => report(withBranch(result)) });
   // The clone may have a ticket of that number on another branch.
-  const openQueue = () => openSession(context, { cached: true });
-  return withBranch(await waitForTask(context, { ...options, openQueue }, ticket));
+  const openQueue = () => openSession(call, { cached: true });
+  return withBranch(
+    await withBranchOf(call, () => waitForTask(call, { ...options, openQueue }, ticket)),
+  );
 }

@@ -46,6 +46,7 @@ import {
 import { fetchUpstream } from "../../../clone/working-copy/upstream.ts";
 import { aboveCopies, type Copy, countedIn, findCopies } from "../../../clone/tasks/copies.ts";
 import { worktreeName } from "./find.ts";
+import { guessedBranch } from "../../call/session.ts";
 
 export interface Worktree {
   readonly context: Context;
@@ -77,7 +78,13 @@ export async function fetchTip(
   named: string | null,
 ): Promise<{ branch: string; tip: Oid }> {
   const { remote, signal, progress } = context;
-  const options = { remote, branch: named, signal, onProgress: progress.update };
+  const options = {
+    remote,
+    branch: named,
+    guess: guessedBranch(context),
+    signal,
+    onProgress: progress.update,
+  };
   const { branch, upstream, tip } = await fetchUpstream(
     context.repository(),
     await context.origin(),

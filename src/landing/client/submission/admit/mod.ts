@@ -1,4 +1,5 @@
 /** Decides whether a request may be queued. Every route asks here. It changes neither the queue nor the outbox. */
+import { defaultBranchOf } from "../../call/default-branch.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { askAboutOtherBranch } from "./other-branch.ts";
 import { type AgentqError, isAgentqError } from "../../../../errors.ts";
@@ -6,7 +7,9 @@ import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { assertBranchExists } from "../../../clone/enqueue/new-branch.ts";
 import { assertDeliverable, isCreatedByOutbox } from "../deliver/offline.ts";
 import { examineEarlierWork } from "./earlier-work.ts";
+import { askAboutFetched } from "./fetched-work.ts";
 import { guardRequest } from "./guard.ts";
+import { objectionToMissingBranch } from "./missing-branch.ts";
 import { assertOwnWork } from "./own-work.ts";
 import { objectionToRebases } from "./rebases.ts";
 import type { Admission, Admitted, Replacing } from "./types.ts";
@@ -56,6 +59,7 @@ export async function admit(
   let request = { ...earlier.request, ...(base && { base }), ...(repeats && { repeats }) };
   const objection = await earlier.question?.() ?? await objectionOfGuard(admission, checked) ??
     await askAboutOtherBranch(admission, checked, earlier.task?.below) ??
+    await askAboutFetched(admission, checked, earlier.request) ??
     await objectionOfSettings(admission, checked) ??
     await objectionToRebases(admission, checked, earlier);
   const withdraws = superseded.length + requeued.length > 0 || typeof replace === "number";
@@ -113,9 +117,14 @@ async function objectionOfSettings(
   { context, session, command }: Admission,
   request: SubmitRequest,
 ): Promise<AgentqError | null> {
-  if (session === null || session.queue.isDefault || command === "try") return null;
+  if (session === null || command === "try") return null;
+  const usual = defaultBranchOf(session.origin);
+  const missing = await objectionToMissingBranch(context, session, request.candidate);
+  // Only a branch that nothing but another copy of the settings names can lack its own.
+  const mayLackSettings = !session.queue.isDefault || usual?.namedBy;
+  if (missing || !mayLackSettings) return missing;
   const { objectionToUnchecked } = await import("./unchecked-branch.ts");
-  return await objectionToUnchecked(context, session, request);
+  return await objectionToUnchecked(context, session, request, usual ?? {});
 }
 
 async function objectionOfGuard(

@@ -6,7 +6,10 @@ import { spell } from "../../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { commitInfo, commitsBetween } from "../../../../git/history/history.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
-import type { Oid } from "../../../../git/types.ts";
+import type { Oid, Origin } from "../../../../git/types.ts";
+import { addsNothing } from "../../../integrate/provenance/commits.ts";
+import { branchSettingAt } from "../../../settings/named-branch.ts";
+import { defaultBranchOf } from "../../call/default-branch.ts";
 import { wasCreatedByPush } from "../../call/foreign-branch.ts";
 import { type BranchConfig, branchConfigAt } from "../../../settings/branch-config.ts";
 import { isEnabled } from "../../../settings/requires.ts";
@@ -66,13 +69,16 @@ async function examine(
   const session = admission.session!;
   if (!request.merge && otherBranches(admission).length === 0) return null;
   const { objects, provenance } = await surveyOf(context, session, request.candidate, {});
-  const config = await objects.withLazyFetch(
-    () => branchConfigAt(objects, session.snapshot.tip),
-    context.signal,
-  );
+  const isBranchChosen = context.branch !== null || request.pr !== undefined;
+  const { config, isOwn } = await objects.withLazyFetch(() => {
+    const { tip } = session.snapshot;
+    // A commit that brings the first settings does not come from a script that predates the question.
+    const isOwn = !isBranchChosen && branchSettingAt(objects, tip!) === null;
+    return { config: branchConfigAt(objects, isOwn ? request.candidate : tip), isOwn };
+  }, context.signal);
   if (config.method === "merge") return null;
   const isAsked = isEnabled(config, "squashQuestion");
-  if (request.merge && !isAsked) {
+  if (request.merge && !isAsked && !isOwn) {
     throw new AgentqError("config-invalid", "--merge needs newer settings than the branch has", {
       hint: `Older landers would ignore it. To see how to upgrade, run ${
         spell("init", { upgrade: true })
@@ -81,16 +87,25 @@ async function examine(
   }
   if (request.merge || !isAsked) return null;
   // The tickets below have answered for their own commits.
+  const head = headBesideDefault(session.origin);
   const added = provenance.commits.filter(({ oid, kind }) =>
-    kind === "new" && !below.some(({ commit }) => contains(context, commit, oid))
+    kind === "new" && !(head && addsNothing(objects, oid)) &&
+    !below.some(({ commit }) => contains(context, commit, oid))
   ).map(({ oid }) => oid);
   const branches = branchesWith(admission, added);
-  const shared = await sharedAmong(admission, request, branches);
+  const shared = await sharedAmong(admission, request, branches, head);
   if (shared.length === 0) return null;
-  const isBranchChosen = context.branch !== null || request.pr !== undefined;
   const choices = isBranchChosen ? [] : branches.filter(({ name }) => shared.includes(name));
   const bases = branchedFrom(admission, request.candidate, new Set(added), choices);
-  return question(admission, request, config, shared, bases);
+  return isOwn
+    ? questionAboutMerge(admission, request, shared, bases)
+    : question(admission, request, config, shared, bases);
+}
+
+/** The branch of the origin's HEAD, if the settings make another one the default. */
+function headBesideDefault(origin: Origin): string | null {
+  const usual = defaultBranchOf(origin);
+  return usual && usual.head !== usual.branch ? usual.head : null;
 }
 
 /**
@@ -152,6 +167,7 @@ async function sharedAmong(
   { context, session }: Admission,
   { pr }: SubmitRequest,
   branches: readonly Branch[],
+  originHead: string | null,
 ): Promise<string[]> {
   if (branches.length === 0) return [];
   const headOf = ({ name }: Branch): string => `refs/heads/${name}`;
@@ -164,13 +180,48 @@ async function sharedAmong(
   }
   const shared = branches.filter((branch) => {
     if (!refs.has(headOf(branch))) return false;
-    if (head === headOf(branch) || refs.has(queueOf(branch))) return true;
+    if (head === headOf(branch) || originHead === branch.name || refs.has(queueOf(branch))) {
+      return true;
+    }
     return pr === undefined && !isPushedOnlyFromHere(branch);
   });
   return [...new Set(shared.map(({ name }) => name))];
 }
 
 const MAX_NAMED = 3;
+
+const listed = (branches: readonly string[]): string =>
+  branches.slice(0, MAX_NAMED).join(", ") + (branches.length > MAX_NAMED ? " and others" : "");
+
+/** A branch without settings squashes nothing, so the only question is whether it is the right one. */
+function questionAboutMerge(
+  { context, place }: Admission,
+  request: SubmitRequest,
+  branches: readonly string[],
+  bases: readonly string[],
+): AgentqError {
+  const again = submitFlags(request, context.repository().head().oid);
+  const command = spell("submit", again, { merge: true });
+  const submitTo = (branch: string): string => spell("submit", again, { branch });
+  const hint = [
+    ...bases.slice(0, MAX_NAMED).map((base) =>
+      `If your change is for ${base}, land it there: ${submitTo(base)}`
+    ),
+    `Only if the user wants those commits on ${place.branch}, run: ${command}`,
+  ];
+  return new AgentqError(
+    "other-branch",
+    `nothing was queued, because this would take commits of ${listed(branches)} to ${place.branch}`,
+    {
+      hint: hint.join("\n"),
+      details: {
+        branches,
+        command,
+        ...(bases.length === 1 && { branchCommand: submitTo(bases[0]!) }),
+      },
+    },
+  );
+}
 
 function question(
   { context, place }: Admission,
@@ -183,8 +234,7 @@ function question(
   const command = spell("submit", again, { merge: true });
   const flattenCommand = spell("submit", again, { flatten: true });
   const submitTo = (branch: string): string => spell("submit", again, { branch });
-  const more = branches.length > MAX_NAMED ? " and others" : "";
-  const names = branches.slice(0, MAX_NAMED).join(", ") + more;
+  const names = listed(branches);
   return new AgentqError(
     "other-branch",
     `nothing was queued, because this would ${method} commits of ${names} onto ${place.branch}. ` +

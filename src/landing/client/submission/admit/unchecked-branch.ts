@@ -11,6 +11,7 @@ import {
   CONFIG_FILE,
   readBranchConfig,
 } from "../../../settings/branch-config.ts";
+import type { DefaultBranch } from "../../../settings/default-branch.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 
@@ -19,10 +20,12 @@ export async function objectionToUnchecked(
   context: Context,
   { origin, queue, snapshot: { tip } }: LandingSession,
   request: SubmitRequest,
+  { namedBy = null }: Partial<DefaultBranch> = {},
 ): Promise<AgentqError | null> {
   if (request.verifyCmd || await hasSettings(context, origin, request.candidate)) return null;
   if (tip !== null && await hasSettings(context, origin, tip)) return null;
-  const usual = await defaultSettings(context, origin);
+  const source = namedBy === null || namedBy === "worktree" ? null : namedBy.branch;
+  const usual = await defaultSettings(context, origin, source);
   if (usual === null || !isEnabled(usual, "checkedBranches")) return null;
 
   const branch = queue.names.branchName;
@@ -58,10 +61,18 @@ export function hasSettings(
   );
 }
 
-/** Null if there is no default branch, or its settings cannot be read. */
-async function defaultSettings(context: Context, origin: Origin): Promise<BranchConfig | null> {
-  const listed = await origin.refs(["refs/heads/main"], context.signal);
-  const ref = listed.head ?? "refs/heads/main";
+/**
+ * Null if there is no default branch, or its settings cannot be read.
+ * @param source the branch whose settings name the default one, which may have none itself
+ */
+async function defaultSettings(
+  context: Context,
+  origin: Origin,
+  source: string | null,
+): Promise<BranchConfig | null> {
+  const likely = `refs/heads/${source ?? "main"}`;
+  const listed = await origin.refs([likely], context.signal);
+  const ref = source === null ? listed.head ?? likely : likely;
   const tip = listed.refs.get(ref) ?? (await origin.refs([ref], context.signal)).refs.get(ref);
   if (tip === undefined) return null;
   try {

@@ -11,7 +11,12 @@ import { systemClock } from "../../../../platform/clock.ts";
 import { errnoOf } from "../../../../platform/fs/durable.ts";
 import { lockOpen } from "../../../../platform/fs/flock.ts";
 import { finishBackgroundWork } from "../../call/background-work.ts";
-import { createContext, repositoryOpener, toAgentqError } from "../../call/context.ts";
+import {
+  createContext,
+  followingSettings,
+  repositoryOpener,
+  toAgentqError,
+} from "../../call/context.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { openSession } from "../../call/session.ts";
 import { withoutSecrets } from "../../../../secrets/redactor.ts";
@@ -124,7 +129,9 @@ async function landAll(
 ): Promise<void> {
   const warn = (text: string): void => submitters.warnAll(text);
   const progress = { update() {}, line() {}, remedy() {}, stream() {}, warn };
-  const context = createContext(settings, repositoryOpener(settings.repo), signal, progress);
+  const context = followingSettings(
+    createContext(settings, repositoryOpener(settings.repo), signal, progress),
+  );
   context.rateLimitWaitMs = TIME_LIMIT_MS;
   const submitters = createSubmitters(directory, context.stateDirectory, context.repository());
   try {

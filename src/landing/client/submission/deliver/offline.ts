@@ -14,9 +14,17 @@ import { ignoredOptionsOf } from "../../../clone/enqueue/resubmit.ts";
 import type { SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
 import { type Context, stateFlags } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
-import { callerOf, outboxOrNull, placeOf, warnInto, warnOfDamaged } from "../../call/session.ts";
+import {
+  callerOf,
+  outboxOrNull,
+  placeOf,
+  printableRemote,
+  warnInto,
+  warnOfDamaged,
+} from "../../call/session.ts";
 import { dropCommand } from "./record-clone.ts";
 import { unknownBranch } from "../../../clone/enqueue/new-branch.ts";
+import { lastNamedBranch } from "../../../clone/working-copy/last-seen-default.ts";
 
 /** True if the origin did not respond. */
 export function isUnreachable(error: unknown): boolean {
@@ -138,9 +146,13 @@ export async function saveOffline(
   return document;
 }
 
-/** The queue as the settings name it. The branch may stay null, because the clone's `origin/HEAD` can be stale. */
+/**
+ * The queue as the settings name it. The branch may stay null, because the clone's `origin/HEAD` can be stale.
+ * One that `agentq.json` names is recorded, because an older version may deliver the submission.
+ */
 export async function placeAsSet(context: Context): Promise<SubmitPlace> {
   const { originUrl } = await import("../../../../git/transport/origin.ts");
-  const url = originUrl(context.repository(), context.remote);
-  return placeOf(context, url, context.branch);
+  const clone = context.repository();
+  const branch = context.branch ?? lastNamedBranch(clone, printableRemote(context));
+  return placeOf(context, originUrl(clone, context.remote), branch);
 }

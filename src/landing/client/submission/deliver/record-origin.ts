@@ -18,6 +18,7 @@ import {
 } from "../../call/context.ts";
 import { cloneHere, type LandingSession } from "../../call/session.ts";
 import { cloneOf, dropCommand } from "./record-clone.ts";
+import { withDefaultBranch } from "../../call/default-branch.ts";
 
 /**
  * Runs `work` on the record's queue. Uses this call's remote if it points to the record's origin, and otherwise a
@@ -35,7 +36,7 @@ export async function withRecordOrigin<T>(
     let isOpen = false;
     const by = async (origin: Promise<Origin>) => {
       isOpen = false;
-      return await inSession(context, record, await origin, (session) => {
+      return await inSession(context, record, repository, await origin, (session) => {
         isOpen = true;
         return work(session);
       });
@@ -81,7 +82,7 @@ export async function withRecordUrl<T>(
   const isTokenFor = await tokenScope(context, record, records);
   const remote = await isCurrentOrigin(context, record) ? context.remote : record.url;
   const origin = await openReportingOrigin(remote, { repository, isTokenFor }, context.progress);
-  return await inSession(context, record, origin, work);
+  return await inSession(context, record, null, origin, work);
 }
 
 async function isCurrentOrigin(context: Context, record: SubmissionRecord): Promise<boolean> {
@@ -89,13 +90,19 @@ async function isCurrentOrigin(context: Context, record: SubmissionRecord): Prom
   return url !== null && isSameOrigin(url, record.url);
 }
 
-/** Works on the record's queue, and closes the origin. */
+/** Works on the record's queue, and closes the origin. @param clone the one that made the record */
 async function inSession<T>(
   context: Context,
-  { namespace, branch, url }: SubmissionRecord,
-  origin: Origin,
+  { remote, namespace, branch, url }: SubmissionRecord,
+  clone: Repository | null,
+  connected: Origin,
   work: (session: LandingSession) => Promise<T>,
 ): Promise<T> {
+  const submitter: Context = Object.assign(
+    Object.create(context, { branch: { value: branch } }),
+    { remote, namespace, repositoryOrNull: () => clone, needsTip: "in-clone" },
+  );
+  const origin = withDefaultBranch(submitter, connected);
   try {
     const opened = await openQueue(origin, { namespace, branch, signal: context.signal });
     return await work({ origin, ...opened, lastTip: () => opened.snapshot.tip });

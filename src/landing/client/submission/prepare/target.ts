@@ -8,7 +8,6 @@ import type { Admission } from "../admit/types.ts";
 import { isUnreachable, placeAsSet } from "../deliver/offline.ts";
 import { withOutboxHint } from "../deliver/warnings.ts";
 import type { Pipeline, Prepared } from "../types.ts";
-import { inheritBranch } from "./task.ts";
 
 export interface Target {
   readonly admission: Admission;
@@ -24,7 +23,6 @@ export async function openTarget(
   async function fail(error: unknown): Promise<never> {
     throw await withOutboxHint(context, request, error);
   }
-  if (!chosen) inheritBranch(context, request.candidate, options.replace ?? options.after);
   let session: LandingSession | null = null;
   let unreachable: AgentqError | null = null;
   try {

@@ -8,6 +8,7 @@ import { readReflog } from "../../../../git/refs/reflog.ts";
 import { readHead, type Repository } from "../../../../git/repository/repository.ts";
 import { userWorktrees } from "../../../../git/repository/user-worktrees.ts";
 import type { Oid } from "../../../../git/types.ts";
+import { trackedDefault } from "../last-seen-default.ts";
 import { trackingRefOf } from "../tracking.ts";
 import { type Line, readNotes, type WorktreeNotes } from "./notes.ts";
 
@@ -24,9 +25,10 @@ export function trackedBy(
   return merge?.startsWith("refs/heads/") ? shortName(merge) : null;
 }
 
-/** Where the clone last saw a branch of the remote. */
+/** Where the clone last saw a branch of the remote. `HEAD` stands for the default branch. */
 export function lastSeenTip(repository: Repository, remote: string, branch: string): Oid | null {
-  const ref = trackingRefOf(repository, remote, branch);
+  const name = branch === "HEAD" ? trackedDefault(repository, remote) : branch;
+  const ref = trackingRefOf(repository, remote, name);
   const tip = ref && repository.refs.get(ref);
   return tip && repository.objects.has(tip) ? tip : null;
 }

@@ -70,6 +70,10 @@ export const notesSchema = z.object({
       isOnBranch: z.optional(z.boolean()),
     }),
   ),
+  /** The last submit ended with a question about the branch of this commit. */
+  question: z.optional(
+    z.object({ commit: oid, branch: z.nullable(z.string()), head: oid, text: z.string() }),
+  ),
   /** `submit --key` has turned these commits down, because task `number` has that key. */
   refusedKey: z.optional(z.object({ key: z.string(), number: z.int(), commits: z.array(oid) })),
 });

@@ -52,6 +52,7 @@ async function connect(
   const timer = setTimeout(() => late.abort(), timeoutMs);
   const signal = AbortSignal.any([context.signal, late.signal]);
   const call = callOn<unknown>(Object.create(context, { signal: { value: signal } }), task);
+  call.onlyReads = true;
   try {
     return { call, session: await openSession(call, { cached: true }) };
   } catch (error) {

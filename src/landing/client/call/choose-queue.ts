@@ -1,0 +1,37 @@
+/** Chooses the branch of a call from recorded facts, without I/O. queue-for.ts gathers them. */
+
+export interface QueueFacts {
+  /** The branch that the call has, from a flag, the environment or git's configuration. */
+  readonly given: string | null;
+  /** The caller has named it for this call. */
+  readonly isNamed: boolean;
+  /** The branch of the worktree's line, and any other that HEAD has commits of. */
+  readonly line?: { readonly branch: string; readonly rival: string | null } | undefined;
+  /** The open task, of another branch than the default one, that the commit continues. */
+  readonly task?: { readonly label: string; readonly branch: string } | undefined;
+  /** The branches on which this clone has the ticket. Null stands for the default branch. */
+  readonly tickets?: readonly (string | null)[] | undefined;
+}
+
+export type QueueChoice =
+  /** Null is the default branch. `reason` is a line of progress. */
+  | { readonly branch: string | null; readonly reason?: string }
+  | { readonly question: string; readonly branches: readonly string[] };
+
+export function chooseQueue({ given, isNamed, line, task, tickets = [] }: QueueFacts): QueueChoice {
+  if (isNamed) return { branch: given };
+  if (line && line.branch !== given) {
+    const { branch, rival } = line;
+    if (rival === null) return { branch, reason: `this work is for the branch ${branch}` };
+    return {
+      question: `this work began on ${branch}, but HEAD now has commits that belong to ${rival}`,
+      branches: [rival, branch],
+    };
+  }
+  if (given !== null) return { branch: given };
+  if (task) {
+    return { branch: task.branch, reason: `${task.label} is for the branch ${task.branch}` };
+  }
+  // Two entries may be one branch, which only the origin can tell.
+  return { branch: tickets.length === 1 ? tickets[0]! : null };
+}

@@ -1,0 +1,99 @@
+/**
+ * Gives a command the call on the queue that its subject belongs to. The branch of that call is constant.
+ * choose-queue.ts has the rule. `assertBranchIsClear` follows as a second step, because it needs the origin.
+ */
+import { withCallerFlags } from "../../../advice/spell.ts";
+import { assertBranchIsClear, branchOfNumbers, ownBranches, whichBranch } from "./branch.ts";
+import { chooseQueue, type QueueFacts } from "./choose-queue.ts";
+import { type Context, onBranch } from "./context.ts";
+import { continuedTask } from "./continued-task.ts";
+import { lineOf } from "./line.ts";
+import type { Call } from "./options.ts";
+import { type LandingSession, openSession } from "./session.ts";
+
+export type Subject =
+  /** Work that may land. `names` is the task that the caller says it repairs or builds on. */
+  | {
+    readonly is: "commit";
+    readonly revision?: string | undefined;
+    readonly names?: string | number | undefined;
+  }
+  /** The worktree, whatever its commits are: a job's key, or work that is rewritten or dropped. */
+  | { readonly is: "worktree" }
+  /** The number of a task that is not this clone's. */
+  | { readonly is: "number" };
+
+async function factsOf(context: Call<unknown>, subject: Subject): Promise<Partial<QueueFacts>> {
+  if (subject.is === "number") {
+    const branch = await branchOfNumbers(context);
+    return branch === null ? {} : { line: { branch, rival: null } };
+  }
+  const { revision = "HEAD", names } = subject.is === "commit" ? subject : {};
+  const line = await lineOf(context, revision);
+  if (line || subject.is === "worktree" || context.branch !== null) return { line };
+  return { task: continuedTask(context, revision, names) };
+}
+
+function decide(context: Call<unknown>, facts: Partial<QueueFacts>): string | null {
+  const given = context.branch;
+  const isNamed = context.namesBranch === true && given !== null;
+  const choice = chooseQueue({ given, isNamed, ...facts });
+  if ("question" in choice) throw whichBranch(choice.question, choice.branches);
+  if (choice.reason) context.progress.line(choice.reason);
+  return choice.branch;
+}
+
+/** Runs `work` so that its hints name the call's branch. */
+export function withBranchOf<C extends Context, T>(call: C, work: (call: C) => T): T {
+  return withCallerFlags(
+    () => call.branch === null ? {} : { branch: call.branch },
+    () => work(call),
+  );
+}
+
+/** @throws `usage` if the subject may belong to either of two branches */
+export async function queueFor<Document>(
+  context: Call<Document>,
+  subject: Subject,
+): Promise<Call<Document>> {
+  const call = context as Call<unknown>;
+  return onBranch(context, decide(call, await factsOf(call, subject)));
+}
+
+/** Runs `work` on the call that {@link queueFor} gives. */
+export async function inQueueFor<Document, T>(
+  context: Call<Document>,
+  subject: Subject,
+  work: (call: Call<Document>) => Promise<T>,
+): Promise<T> {
+  const call = await queueFor(context, subject);
+  return await (call === context ? work(call) : withBranchOf(call, work));
+}
+
+/** Runs `work` on the queue that has this clone's ticket of that number, or else on the worktree's. @throws `usage` */
+export async function inQueueOfTicket<Document, T>(
+  context: Call<Document>,
+  ticket: number,
+  options: { readonly cached: boolean },
+  work: (call: Call<Document>, session: LandingSession) => Promise<T>,
+): Promise<T> {
+  const asked = context as Call<unknown>;
+  const tickets = await ownBranches(context, ticket);
+  const facts = tickets.length > 0 ? { tickets } : await factsOf(asked, { is: "number" });
+  const call = onBranch(context, decide(asked, facts));
+  const session = await withBranchOf(call, () => openSession(call, options));
+  const { queue } = session;
+  const names = [...new Set(tickets.map((one) => one ?? queue.names.branchName))];
+  if (names.length > 1) {
+    throw whichBranch(`this clone has a ticket ${ticket} on ${names.join(" and on ")}`, names);
+  }
+  // Hints need not name the default branch.
+  const chosen = queue.isDefault ? context : call;
+  if (names.length === 0) await assertBranchIsClear(chosen, queue);
+  else if (!queue.isDefault) {
+    context.progress.line(`this clone's ticket ${ticket} is for the branch ${call.branch}`);
+  }
+  return await (chosen === context
+    ? work(context, session)
+    : withBranchOf(call, () => work(call, session)));
+}

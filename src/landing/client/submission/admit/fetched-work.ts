@@ -1,0 +1,141 @@
+/**
+ * Asks before this clone's commits take along unlanded ones that it has fetched, such as those of a pull request, a
+ * pulled branch or a private remote. A ticket publishes them, even if it is cancelled.
+ */
+import type { Flags } from "../../../../advice/command.ts";
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { commitInfo } from "../../../../git/history/history.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import { orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
+import { quoteTitle } from "../../../clone/tasks/naming.ts";
+import { isInQueue } from "../../../clone/tasks/task.ts";
+import { shortIds } from "../../../integrate/earlier-work.ts";
+import { addsNothing, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { sortByOrigin } from "../../../integrate/provenance/fetched.ts";
+import { requirementAt } from "../../../settings/read-requirement.ts";
+import { isEnabled } from "../../../settings/requires.ts";
+import { type LandingSession, reaches } from "../../call/session.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { contains, upstreamOf } from "./clone-view.ts";
+import { branchesWith } from "./other-branch.ts";
+import { surveyOf } from "./own-work.ts";
+import type { Admission } from "./types.ts";
+
+const MAX_NAMED = 3;
+/** A hint lists at most this many commits to set aside. */
+const MAX_SET_ASIDE = 20;
+
+/**
+ * The question, or null if there is none.
+ * @param stacked the request with the tickets below it, and with what its task has included before
+ */
+export async function askAboutFetched(
+  admission: Admission,
+  request: SubmitRequest,
+  stacked: SubmitRequest,
+): Promise<AgentqError | null> {
+  const { context, session, place, command } = admission;
+  const { candidate } = request;
+  if (!session?.snapshot.tip || command === "try" || request.pr !== undefined) return null;
+  const clone = context.repository();
+  const isAsked = isEnabled(admission, "fetchedQuestion") ||
+    orElse(false, () => isEnabled(requirementAt(clone.objects, candidate), "fetchedQuestion"));
+  if (!isAsked) return null;
+
+  const tasks = tasksOf(context).list().filter((task) => isInQueue(task, place));
+  const commits = unlandedCommits(clone, tasks, candidate, upstreamOf(admission));
+  if (commits.length < 2) return null;
+  const { made, fetched } = sortByOrigin(clone, commits);
+  if (made.length === 0 || fetched.length === 0) return null;
+  const answered = [
+    ...request.includes ?? [],
+    ...stacked.includes ?? [],
+    ...stacked.after?.map(({ commit }) => commit) ?? [],
+    ...tasks.flatMap(({ tickets }) =>
+      tickets.flatMap((one) => one.ticket === null ? [] : one.candidate)
+    ),
+    // These flags answer the question about the origin's other branches.
+    ...request.merge || request.flatten
+      ? branchesWith(admission, fetched).map(({ tip }) => tip)
+      : [],
+  ];
+  const open = fetched.filter((oid) =>
+    !addsNothing(clone.objects, oid) && !answered.some((one) => contains(context, one, oid))
+  );
+  const unlanded = open.length === 0
+    ? []
+    : await unlandedAmong(admission, session, candidate, open);
+  return unlanded.length === 0 ? null : question(admission, request, unlanded);
+}
+
+/** Those that are not a parent of another. */
+function newestOf({ objects }: Repository, commits: readonly Oid[]): Oid[] {
+  const parents = new Set(commits.flatMap((oid) => commitInfo(objects, oid).parents));
+  return commits.filter((oid) => !parents.has(oid));
+}
+
+/** The clone's copy of the branch may be old, missing or cut off, so the origin has the last word. */
+async function unlandedAmong(
+  { context }: Admission,
+  session: LandingSession,
+  candidate: Oid,
+  commits: readonly Oid[],
+): Promise<Oid[]> {
+  const clone = context.repository();
+  try {
+    const { provenance } = await surveyOf(context, session, candidate, {});
+    const added = new Set(provenance.commits.flatMap(({ oid, kind }) => kind === "new" ? oid : []));
+    commits = commits.filter((oid) => added.has(oid));
+    if (clone.shallow.size === 0) return [...commits];
+  } catch (error) {
+    if (!isAgentqError(error, "object-missing", "unrelated-histories")) throw error;
+  }
+  const landed: Oid[] = [];
+  for (const oid of newestOf(clone, commits)) {
+    if (await reaches(context, session.origin, session.snapshot.tip!, oid)) landed.push(oid);
+  }
+  return commits.filter((oid) => !landed.some((one) => contains(context, one, oid)));
+}
+
+function question(
+  { context, place, replace, after }: Admission,
+  request: SubmitRequest,
+  commits: readonly Oid[],
+): AgentqError {
+  const clone = context.repository();
+  const head = clone.head().oid;
+  const submit = (flags: Flags): string =>
+    spell("submit", submitFlags(request, head), { replace, after }, flags);
+  const include = submit({
+    include: shortIds([...request.includes ?? [], ...newestOf(clone, commits)]),
+  });
+  // `sync` rebuilds HEAD, and needs the history of what it leaves out.
+  const canSetAside = head === request.candidate && commits.length <= MAX_SET_ASIDE &&
+    !commits.some((oid) => clone.shallow.has(oid));
+  const plain = commits.filter((oid) => commitInfo(clone.objects, oid).parents.length < 2);
+  const setAside = canSetAside && plain.length > 0 &&
+    `${spell("sync", { setAside: shortIds(plain) })} && ${submit({ candidate: null })}`;
+  const lines = commits.slice(-MAX_NAMED).map((oid) =>
+    `${oid.slice(0, 12)} ${quoteTitle(summaryOf(clone.objects, oid).subject)}`
+  );
+  const message = [
+    `nothing was queued, because commits that this clone has fetched would go to ${place.branch} with yours:`,
+    ...lines,
+    ...commits.length > MAX_NAMED ? [`and ${commits.length - MAX_NAMED} more`] : [],
+  ];
+  const hint = [
+    setAside
+      ? `To land only your own work, run: ${setAside}`
+      : `To land only your own work, run ${
+        spell("start")
+      }, make the change there, and submit that.`,
+    `Only if the user wants those commits published on ${place.branch}, run: ${include}`,
+  ];
+  return new AgentqError("other-branch", message.join("\n  "), {
+    hint: hint.join("\n"),
+    details: { fetched: commits.slice(-100), include, ...(setAside && { setAside }) },
+  });
+}

@@ -1,0 +1,36 @@
+/** Settings that name a branch which the origin lacks would stop every agent once they had landed. */
+import { AgentqError } from "../../../../errors.ts";
+import { mergeBases } from "../../../../git/history/history.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
+import { settingInClone } from "../../../clone/working-copy/last-seen-default.ts";
+import { CONFIG_FILE } from "../../../settings/branch-config.ts";
+import type { Context } from "../../call/context.ts";
+import { defaultBranchOf } from "../../call/default-branch.ts";
+import type { LandingSession } from "../../call/session.ts";
+
+/** Null unless the candidate names another branch than its base does. So other submits make no request. */
+export async function objectionToMissingBranch(
+  context: Context,
+  { origin, queue, snapshot: { tip } }: LandingSession,
+  candidate: Oid,
+): Promise<AgentqError | null> {
+  const clone = context.repository();
+  const branch = settingInClone(clone, candidate)?.branch;
+  if (!branch || branch === queue.names.branchName) return null;
+  if (branch === defaultBranchOf(origin)?.branch) return null;
+  const [base = tip] = tip && clone.objects.has(tip)
+    ? orElse([], () => mergeBases(clone.objects, tip, candidate))
+    : [];
+  if (settingInClone(clone, base)?.branch === branch) return null;
+  const ref = `refs/heads/${branch}`;
+  if ((await origin.refs([ref], context.signal)).refs.has(ref)) return null;
+  return new AgentqError(
+    "branch-unknown",
+    `nothing was queued: ${CONFIG_FILE} names the branch ${branch}, which the origin lacks`,
+    {
+      hint: `Correct "branch" there, or ask the user to create that branch first.`,
+      details: { branch },
+    },
+  );
+}

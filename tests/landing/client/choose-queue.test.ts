@@ -1,0 +1,84 @@
+/** The two pure rules that give a call its branch. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { chooseQueue } from "../../../src/landing/client/call/choose-queue.ts";
+import { parseBranchConfig } from "../../../src/landing/settings/branch-config.ts";
+import { decideDefaultBranch } from "../../../src/landing/settings/default-branch.ts";
+import { parseBranchSetting } from "../../../src/landing/settings/named-branch.ts";
+
+test("a flag wins over a line, a line over the configuration, and that over tasks and tickets", () => {
+  const line = { branch: "line", rival: null };
+  const task = { label: "task 1", branch: "task" };
+  for (
+    const [facts, expected] of [
+      [{}, null],
+      [{ given: "flag", isNamed: true, line, task, tickets: ["ticket"] }, "flag"],
+      [{ given: "config", line, task }, "line"],
+      [{ given: "line", line: { ...line, rival: "main" } }, "line"],
+      [{ line: { ...line, rival: "main" } }, ["main", "line"]],
+      [{ given: "config", task, tickets: ["ticket"] }, "config"],
+      [{ task }, "task"],
+      [{ tickets: ["ticket"] }, "ticket"],
+      [{ tickets: ["ticket", null] }, null],
+    ]
+  ) {
+    const choice = chooseQueue({ given: null, isNamed: false, ...facts });
+    assert.deepEqual(choice.branches ?? choice.branch, expected, JSON.stringify(facts));
+  }
+});
+
+/** Each branch has the name in its settings, "" for settings without one, or null for no settings. */
+const DEFAULTS = [
+  ["no settings anywhere", { main: null, dev: null }, ["dev"], null, "main"],
+  ["the origin's HEAD names none", { main: "", dev: "dev" }, ["dev"], "dev", "main"],
+  ["the origin's HEAD names one", { main: "dev", dev: "dev" }, [], null, "dev"],
+  ["only a queue names one", { main: null, dev: "dev" }, ["main", "dev"], null, "dev"],
+  ["only the worktree names one", { main: null, dev: null }, [], "dev", "dev"],
+  ["a queue overrules the worktree", { main: null, dev: "dev", x: null }, ["dev"], "x", "dev"],
+  ["the team has moved on", { main: "dev", dev: "next", next: "next" }, [], "dev", "next"],
+  [
+    "a release names a deleted one",
+    { main: null, v1: "old", dev: "dev" },
+    ["v1", "dev"],
+    null,
+    "dev",
+  ],
+  ["the named one is missing", { main: "dev" }, [], null, "missing"],
+  ["the worktree's one is missing", { main: null }, [], "dev", "missing"],
+  ["two name each other", { main: "dev", dev: "main" }, [], null, "disagreement"],
+  ["two queues name each other", { main: null, a: "b", b: "a" }, ["a"], null, "disagreement"],
+  ["two name themselves", { main: null, a: "a", b: "b" }, ["a", "b"], "a", "disagreement"],
+];
+
+for (const [title, branches, queues, own, expected] of DEFAULTS) {
+  test(`the default branch if ${title}`, () => {
+    const settingOf = (name) => name === null ? null : { branch: name || null };
+    const facts = { head: "main", settings: new Map(), worktree: settingOf(own) };
+    let found;
+    while (!("branch" in (found = decideDefaultBranch(facts)))) {
+      if (found.unlisted) facts.candidates = queues;
+      for (const name of found.unread ?? []) {
+        facts.settings.set(name, name in branches ? settingOf(branches[name]) : "missing");
+      }
+    }
+    assert.equal(found.problem?.is ?? found.branch, expected);
+  });
+}
+
+test("branch counts from level 0.15, also in a file that this version cannot land with", () => {
+  const bytes = (settings) => Buffer.from(JSON.stringify({ verify: ["true"], ...settings }));
+  const named = (settings) => parseBranchSetting(bytes(settings)).branch;
+  assert.equal(named({ requires: "0.15", branch: "team/dev" }), "team/dev");
+  assert.equal(named({ requires: "9.0", branch: "dev" }), "dev");
+  const saved = Buffer.from(
+    '\ufeff{\r\n// Ours\r\n"requires": "0.15", "branch": "dev",}',
+    "utf16le",
+  );
+  assert.equal(parseBranchSetting(saved).branch, "dev");
+  assert.equal(named({ requires: "0.13", branch: "dev" }), null);
+  assert.match(parseBranchConfig(bytes({ requires: "0.13", branch: 1 })).warnings[0], /is ignored/);
+  for (const branch of ["", "a b", "-f", "HEAD", "refs/heads/dev", "../x", 1]) {
+    assert.equal(named({ requires: "0.15", branch }), null);
+    assert.throws(() => parseBranchConfig(bytes({ requires: "0.15", branch })), /"branch"/);
+  }
+});
