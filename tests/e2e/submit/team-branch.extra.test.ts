@@ -1,0 +1,176 @@
+/** A team that works on `dev` and releases from `main`, over HTTP, with a check that builds. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { git } from "../../helpers/git.ts";
+import { withWorld } from "./world.ts";
+
+/** Takes agentq out of `main`, and gives `dev` a commit of Ben's that is not released. */
+const BEFORE_AGENTQ =
+  `git rm -rq agentq.json AGENTS.md .agents; git rm -q --ignore-unmatch CLAUDE.md
+  git commit -qm Plain; git push; git switch -c dev; save Unreleased unreleased; git push -u origin dev`;
+
+const filesOf = (origin, branch) =>
+  git(origin, "ls-tree", "--name-only", branch).split("\n").filter((name) => /^[a-z]+$/.test(name))
+    .filter((name) => name !== "app");
+
+/** The command that follows these words in the output. */
+const printed = (text, words) => new RegExp(`${words}[^\\n]*?(agentq [^\\n]*)`).exec(text)[1];
+
+const cloneInto = (name, how) =>
+  `url=$(git remote get-url origin); cd ~; ${how} $url ${name}; cd ${name}`;
+
+async function setUp({ ada, ben }) {
+  await ben(BEFORE_AGENTQ);
+  const plain = await ada("git pull; git switch dev; agentq init");
+  assert.doesNotMatch(plain, /agentq submit/);
+  await ada(printed(await ada(printed(plain, "If your team works on dev")), "land them"));
+}
+
+test("from init to a release, main moves only when it is named", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    const released = git(origin, "rev-parse", "main");
+    assert.match(git(origin, "show", "dev:agentq.json"), /"branch": "dev"/);
+
+    // Ben's clone predates the set-up, and Ada's second worktree is detached.
+    await ada(
+      "git worktree add --detach ~/w dev; cd ~/w; echo x > one; agentq submit -m One --background",
+    );
+    const refusal = await ben("echo broken >> main.c; echo x > two; agentq submit -m Two", 1);
+    await ben(
+      `${
+        /agentq reopen \S+/.exec(refusal)[0]
+      }; git checkout origin/dev main.c; agentq submit --background`,
+    );
+    await ben("agentq wait");
+    await ada("cd ~/w; agentq wait");
+    assert.deepEqual(filesOf(origin, "dev"), ["one", "two", "unreleased"]);
+    assert.match(
+      await ben("agentq doctor --read-only"),
+      /dev, because agentq.json on dev names it/,
+    );
+    assert.equal(git(origin, "rev-parse", "main"), released);
+
+    // Main has no settings, so the hotfix is offered the checks of dev.
+    const unchecked = await ben(
+      "agentq start --branch main; echo x > fix; agentq submit -m Fix",
+      2,
+    );
+    await ben("agentq wait", 1);
+    await ben(printed(unchecked, "To check it"));
+    assert.deepEqual(filesOf(origin, "main"), ["fix"]);
+
+    const release = "agentq start; agentq submit --branch main --merge --title Release";
+    await ada(release);
+    assert.deepEqual(filesOf(origin, "main"), ["fix", "one", "two", "unreleased"]);
+    await ben("agentq start --branch main; agentq submit --branch dev --merge; agentq start");
+    await ben("echo x > three; agentq submit -m Three");
+
+    // Now that main has settings, a release asks how to land, and `wait` does not pass over that.
+    const question = await ada("agentq start; agentq submit --branch main", 1);
+    assert.match(await ada("agentq wait", 1), /--merge --branch main/);
+    await ada(printed(question, "as a merge"));
+    await ada("agentq wait");
+    const before = git(origin, "rev-parse", "main");
+    await ben(`${cloneInto("fresh", "git clone -q")}; echo x > four; agentq submit -m Four`);
+    assert.deepEqual(filesOf(origin, "dev"), ["fix", "four", "one", "three", "two", "unreleased"]);
+    assert.equal(git(origin, "rev-parse", "main"), before);
+  }));
+
+test("every kind of clone finds dev while main has no settings", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin, offline } = world;
+    await setUp(world);
+    for (const [name, how] of [["full", "agentq clone"], ["thin", "agentq clone --depth 1"]]) {
+      const out = await ben(
+        `${cloneInto(name, how)}; git branch; git config agentq.branch || true`,
+      );
+      assert.match(out, /\* dev\n$/);
+    }
+    await ben(cloneInto("shallow", "git clone -q --depth 1"));
+    for (const words of ["status", "warm"]) {
+      assert.match(await ben(`cd ~/shallow; agentq ${words} --json`), /"branch":"dev"/, words);
+    }
+    await ben("cd ~/shallow; echo x > one; agentq submit -m One --background; agentq wait");
+    await ben("cd ~/shallow; agentq start; test -f unreleased");
+    assert.match(
+      await ben("url=$(git remote get-url origin); cd /; agentq log --remote $url"),
+      /One/,
+    );
+
+    await offline(() => ada("save Two two; agentq submit --offline --no-wait"));
+    await ada("agentq flush; agentq wait");
+    assert.deepEqual(filesOf(origin, "dev"), ["one", "two", "unreleased"]);
+    assert.equal(git(origin, "for-each-ref", "refs/weave/main"), "");
+
+    // A branch that this clone began is a feature, and one that it took from the origin may be a release.
+    await ada("git switch -c own; save Own own; git push -u origin own; agentq submit");
+    await ada("git push origin origin/dev:refs/heads/v1; git switch v1; save Patch patch");
+    assert.deepEqual((await ada.json("submit")).error.details.branches, ["v1", "dev"]);
+    await ada("agentq submit --branch v1");
+    assert.deepEqual(filesOf(origin, "dev"), ["one", "own", "two", "unreleased"]);
+  }));
+
+test("a clone that has not seen the team move follows it, and a missing branch stops the change", () =>
+  withWorld(async ({ ada, ben, origin }) => {
+    const name = `sed -i 's/^{/{ "branch": "dev",/' agentq.json; save Move`;
+    assert.match(
+      await ada(`${name}; agentq submit`, 2),
+      /names the branch dev, which the origin lacks/,
+    );
+    await ada("git push origin origin/main:refs/heads/dev; agentq submit");
+    assert.match(await ben("echo x > one; agentq submit -m One --no-wait; agentq wait"), /landed/);
+    assert.deepEqual([filesOf(origin, "main"), filesOf(origin, "dev")], [[], ["one"]]);
+
+    git(origin, "branch", "-m", "dev", "gone");
+    const missing = await ada("save Two two; agentq submit", 2);
+    assert.match(missing, /no branch "dev", but agentq.json on main names it/);
+    await ada(printed(missing, "Begin with"));
+    await ada(`sed -i 's/"dev"/"gone"/' agentq.json; agentq submit -m Rename`);
+    assert.equal((await ada.json("status")).branch, "gone");
+  }));
+
+test("settings that only dev has do not overrule those of main, and no clone of dev is led in silence", () =>
+  withWorld(async ({ ada, origin }) => {
+    const said = await ada("git switch -c dev; git push origin dev; agentq init --branch dev");
+    assert.match(said, /main has its own agentq.json, which decides/);
+    await ada(printed(said, "land them"));
+    await ada("git switch --detach origin/dev; git switch -c other; save One one");
+    assert.equal((await ada.json("status")).branch, "main");
+    await ada("rm -f .git/agentq-worktree; agentq submit", 64);
+    assert.deepEqual(filesOf(origin, "main"), []);
+  }));
+
+test("first settings without a branch do not take another branch to main unasked", () =>
+  withWorld(async ({ ada, ben, origin }) => {
+    await ben(BEFORE_AGENTQ);
+    await ada("git pull; git switch --detach origin/dev; agentq init");
+    await ada(`sed -i 's/"requires": "[0-9.]*"/"requires": "0.13"/' agentq.json`);
+    const question = await ada("agentq submit -m 'Set up agentq'", 1);
+    await ada("agentq wait", 1);
+    await ada(printed(question, "If your change is for dev"));
+    assert.deepEqual(filesOf(origin, "main"), []);
+    git(origin, "cat-file", "-e", "dev:agentq.json");
+  }));
+
+test("with the setting, a command makes no more requests than one that names the branch", () =>
+  withWorld(async (world) => {
+    const { ada, ben, server } = world;
+    await setUp(world);
+    await ben("git pull");
+    async function requests(flags, file) {
+      const counts = [];
+      for (const words of ["status", `submit -m ${file} --no-wait`, "wait", "sync", "start"]) {
+        if (words !== "wait") await ada(`git pull; save Move ${file}${counts.length}; git push`);
+        if (words.startsWith("submit")) await ben(`echo x > ${file}`);
+        const before = server.log.length;
+        await ben(`agentq ${words} ${flags}`);
+        if (words !== "wait") counts.push(server.log.length - before);
+      }
+      return counts;
+    }
+    await requests("", "first");
+    const [bare, named] = [await requests("", "bare"), await requests("--branch dev", "named")];
+    assert.ok(bare.every((count, i) => count <= named[i]), `${bare} against ${named}`);
+  }));
