@@ -29,7 +29,7 @@ import { incomingObjects } from "./incoming.ts";
 import { releaseOrphans } from "./keep.ts";
 import { buryDead, endLife } from "./orphans.ts";
 import { newLockText } from "./ref-lock.ts";
-import { type PreparedRefs, prepareRefs, type RefHost } from "./ref-transaction.ts";
+import { movedRefs, type PreparedRefs, prepareRefs, type RefHost } from "./ref-transaction.ts";
 import { hasUnreleased } from "./unreleased.ts";
 import { checkUpdates, vetPush } from "./vet.ts";
 import { formatOf } from "../../objects/object-format.ts";
@@ -123,7 +123,9 @@ async function pushToHeld(
       }
     }
     // With reftable, the lock stops every other writer, and git waits only 100 ms for it.
-    if (held.refStorage === "reftable") incoming.settle();
+    if (held.refStorage === "reftable" && movedRefs(commonDir, updates).length === 0) {
+      incoming.settle();
+    }
     const refs = { ...refHost(origin, held, config, sharedMode), objects };
     const preparation = await prepareRefs(refs, updates, { signal: options.signal, life });
     if (preparation.status === "lost") return lost(preparation.refs);
