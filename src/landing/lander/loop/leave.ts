@@ -60,7 +60,7 @@ async function unattendedRuns(
     );
   }
   if (until === undefined || !hasResult(snapshot, until)) return [];
-  const started = running.filter(({ id }) => local.hasStarted(id));
+  const started = running.filter(({ id }) => local.hasStartedInCall(id));
   if (started.length === running.length) return running;
   // The others are from an earlier call of this waiter, unless the clone has another ticket in the queue.
   for (const ticket of await waitingTickets(session, snapshot, signal)) {

@@ -6,6 +6,8 @@ import type { CheckProvider } from "../workspace/hosted.ts";
 export interface LocalRuns extends CheckProvider<RunRequest, LocalRun> {
   /** Whether this process started the run. */
   hasStarted(id: string): boolean;
+  /** Whether it did so during this call of the lander. */
+  hasStartedInCall(id: string): boolean;
   /** Whether another process has been seen to run checks in this state directory. */
   hasNeighbours(): boolean;
   /** Whether any process has started, finished or forgotten a run since the last `poll`. */
@@ -14,8 +16,13 @@ export interface LocalRuns extends CheckProvider<RunRequest, LocalRun> {
   untilEnd(signal: AbortSignal): Promise<void>;
 }
 
+/** A detached waiter calls the lander anew for each ticket that it gains, and its runs outlast those calls. */
+const startedWith = new WeakMap<Runner, Set<string>>();
+
 export function createLocalRuns(runner: Runner, clock: Clock): LocalRuns {
-  const started = new Set<string>();
+  const started = startedWith.get(runner) ?? new Set<string>();
+  startedWith.set(runner, started);
+  const startedBefore = new Set(started);
   let hasNeighbours = false;
   let listed: LocalRun[] = [];
   let unstarted: LocalRun[] = [];
@@ -26,6 +33,7 @@ export function createLocalRuns(runner: Runner, clock: Clock): LocalRuns {
     runs.map(({ id, outcome, mostlyWaits }) => [id, outcome?.kind, mostlyWaits]).join();
   return {
     hasStarted: (id) => started.has(id),
+    hasStartedInCall: (id) => started.has(id) && !startedBefore.has(id),
     hasNeighbours: () => hasNeighbours,
     hasChanged: () => summary(list()) !== summary(listed),
     untilEnd: (signal) =>
