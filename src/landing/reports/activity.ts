@@ -12,6 +12,7 @@ import { checkDuration } from "./durations.ts";
 import type { StatusDocument } from "./schemas.ts";
 import { lifetimeOf } from "../lander/train/claims.ts";
 import { HOST, type PostedFact } from "../lander/train/facts.ts";
+import { isProbe } from "../lander/train/run-kind.ts";
 
 export type RunInProgress = StatusDocument["runs"][number];
 
@@ -59,20 +60,24 @@ export async function runsInProgress(
 ): Promise<RunInProgress[]> {
   if (snapshot.unacked === 0) return [];
   const ttl = ttlOfHolder(control);
-  const announced = control.running ? [{ ...control.running, control: false, ttl }] : [];
+  const announced = control.running
+    ? [{ ...control.running, control: false, probe: false, ttl }]
+    : [];
   if (snapshot.lanes) {
     const { openLanes } = await import("../lander/train/lanes.ts");
     const lanes = openLanes(queue, options.onWarning ?? (() => {}));
     for (const posted of await lanes.read(snapshot, options.signal)) {
       const { verdict, subject, ...fact } = posted;
       options.onPosted?.(posted);
-      if (verdict === null) announced.push({ ...fact, ...subject, ttl: lifetimeOf(posted, ttl) });
+      if (verdict !== null) continue;
+      announced.push({ ...fact, ...subject, probe: isProbe(posted), ttl: lifetimeOf(posted, ttl) });
     }
   }
   const runs: RunInProgress[] = [
     ...announced.filter((run) => !options.hasEnded?.(run)).map(
-      ({ first, last, control, machine, startedAt, at, ttl }) => {
-        return { first, last, control, machine, startedAt, expiresAt: at + ttl };
+      ({ first, last, control, probe, machine, startedAt, at, ttl }) => {
+        const expiresAt = at + ttl;
+        return { first, last, control, ...(probe && { probe }), machine, startedAt, expiresAt };
       },
     ),
     ...options.localRuns ?? [],

@@ -216,8 +216,9 @@ export function createAssembler(
     const source = { facts, probes, passMs, probesSuspects: isEnabled(config, "flakeProbes") };
     const probe = flakeProbe(train, unprobed) ?? nextProbe(train, source);
     if (request.isUrgent) return { ...whole, probe };
-    const { probeMs } = recentAt(snapshot.done?.message);
-    const earlyProbe = await earlyProbeOf(train, { ...source, workspace, probeMs, now }, signal)
+    const { probeMs, slowReruns } = recentAt(snapshot.done?.message);
+    const early = { ...source, workspace, probeMs, slowReruns, now };
+    const earlyProbe = await earlyProbeOf(train, early, signal)
       .catch(() => void throwIfAborted(signal));
     const runningProbe = probes.find((one) =>
       one.local && isRunning(one) && areProbesCheap([one], passMs)

@@ -1,6 +1,8 @@
 /**
  * An early probe runs the test files that the waiting tickets bring together for the first time, before a whole run
  * is spent on them. If it names a failed file, probe-search.ts looks for the ticket. Any other outcome means nothing.
+ *
+ * It ends after a third of a check. The lanes, and then the results, tell all machines to make no more with that `rerun`.
  */
 import { hasTestName, isTestFile } from "../../settings/test-files.ts";
 import { nameForRunner } from "../../checks/runs/failed-files.ts";
@@ -13,15 +15,20 @@ import type { ProbeSource } from "./probe-search.ts";
 import {
   afterCar,
   areProbesCheap,
+  EARLY_SHARE,
+  earlyName,
   failedFiles,
   isOn,
   lengthOf,
+  MAX_COST,
   probedCheck,
   probedChecksOf,
   probeOf,
   probeSpan,
+  rerunDigest,
+  slowRerunOf,
 } from "./probes.ts";
-import { EARLY, isEarlyProbe, isProbe, kindOf } from "./run-kind.ts";
+import { isEarlyProbe, isProbe, kindOf } from "./run-kind.ts";
 import { type EarlyProbe, type Train, waitingCars } from "./train.ts";
 
 const MAX_FILES = 32;
@@ -29,16 +36,12 @@ const MAX_FILES = 32;
 const START_MS = 1000;
 /** A shorter check finds a failure soon enough by itself. */
 const MIN_PASS_MS = 15_000;
-/** Early probes may put a run off by this share of a check. */
-const MAX_SHARE = 1 / 8;
-
-/** Files that take this many checks are no part of one, and may never end. */
-const MAX_LENGTH = 1.5;
 
 export interface EarlySource extends ProbeSource {
   readonly workspace: Pick<Workspace, "changedFiles" | "runner">;
   /** See `Recent`. */
   readonly probeMs: number | undefined;
+  readonly slowReruns?: readonly string[] | undefined;
   readonly now: number;
 }
 
@@ -74,11 +77,12 @@ export async function earlyProbeOf(
   source: EarlySource,
   signal: AbortSignal,
 ): Promise<EarlyProbe | undefined> {
-  const { facts, probes, passMs, probeMs = 0, now } = source;
+  const { facts, probes, passMs, probeMs = 0, slowReruns = [], now } = source;
   const cars = waitingCars(train);
   const [check] = probedChecksOf(cars);
   const earlier = probes.filter((probe) => probe.local && isEarlyProbe(probe));
   if (!check || passMs < MIN_PASS_MS || !areProbesCheap(earlier, passMs)) return undefined;
+  if ([...slowReruns, ...probes.map(slowRerunOf)].includes(rerunDigest(check))) return undefined;
   const last = cars.at(-1)!;
   const isTooLate = train.facts.some((fact) =>
     fact.subject.last === last.number ||
@@ -91,7 +95,7 @@ export async function earlyProbeOf(
   for (const car of cars.toReversed()) changed.push(await changeOf(car, source, signal));
   if (changed.every(({ isAsSubmitted }) => isAsSubmitted)) return undefined;
   // A second ticket may break the tests that have just failed, so those are worth a slower probe too.
-  const paths = probeMs > passMs * MAX_SHARE ? [] : changed.flatMap(({ tests }) => tests);
+  const paths = probeMs > passMs * EARLY_SHARE ? [] : changed.flatMap(({ tests }) => tests);
   const hasFailedCheck = (fact: Fact): boolean =>
     (isProbe(fact) ? probedCheck(fact) : fact.verdict?.failed?.check) === check.id;
   const reported = new Set(source.workspace.runner?.reportedFiles?.(check.id));
@@ -106,13 +110,11 @@ export async function earlyProbeOf(
   if (tests.length === 0) return undefined;
   const spent = earlier.filter(({ at }) => now - at < passMs / 2)
     .reduce((sum, probe) => sum + lengthOf(probe) + START_MS, 0);
-  const probe = probeOf(check, cars, tests, EARLY);
-  const timeoutMs = Math.min(check.timeoutMs, Math.round(passMs * MAX_LENGTH));
-  const checks = probe.checks.with(-1, { ...check, timeoutMs });
+  const span = probeSpan(probeOf(check, cars, tests, earlyName(check)), cars, afterCar(last));
   return {
-    span: probeSpan({ ...probe, checks }, cars, afterCar(last)),
+    span: { ...span, subject: { ...span.subject, limitMs: Math.round(passMs * MAX_COST) } },
     probedUpTo: probed?.number ?? -1,
-    isSpent: spent > passMs * MAX_SHARE,
+    isSpent: spent > passMs * EARLY_SHARE,
   };
 }
 

@@ -13,10 +13,13 @@ import type { Check, RunSubject } from "../../checks/runs/types.ts";
 import { type Car, checksBefore, type Span, spanOf } from "./cars.ts";
 import { digest, type Fact, hasFailed } from "./facts.ts";
 import { costOf } from "./outlived.ts";
-import { isProbe, PROBE } from "./run-kind.ts";
+import { EARLY, isEarlyProbe, isProbe, PROBE } from "./run-kind.ts";
 
 /** A probe that takes more than this share of a whole run saves too little. */
 export const MAX_COST = 1 / 3;
+
+/** Early probes may put a run off by this share of a check. */
+export const EARLY_SHARE = 1 / 8;
 
 /** What a probe runs. */
 export interface Probe {
@@ -55,12 +58,26 @@ export const failedFiles = ({ verdict }: Fact): string[] => [
 export const testsOf = ({ subject }: { subject: RunSubject }): readonly string[] =>
   subject.tests ?? [];
 
-/** The last step of a search. Only such a probe is posted. */
+/** The last step of a search, whose verdict is posted. */
 export const pointsToTicket = (probe: Fact): boolean =>
   probe.subject.retry === true && hasFailed(probe);
 
 /** The id of the check that the probe has narrowed. */
 export const probedCheck = ({ subject }: Fact): string => subject.checks[0]!.split(":")[1]!;
+
+/** Identifies the command that probes of the check run. */
+export const rerunDigest = ({ rerun, command }: Check): string => digest(rerun ?? command);
+
+/** The end of an early probe's id. It tells other machines which command was probed. */
+export const earlyName = (check: Check): string => `${rerunDigest(check)}:${EARLY}`;
+
+/** For an early probe that has reached its limit, its {@link rerunDigest}. */
+export function slowRerunOf(probe: Fact): string | undefined {
+  const [id] = probe.subject.checks;
+  const hasBegun = probe.checkStarts === undefined || id! in probe.checkStarts;
+  const isSlow = isEarlyProbe(probe) && probe.verdict?.failed?.timedOut && hasBegun;
+  return isSlow ? id!.split(":").at(-2) : undefined;
+}
 
 /** A probe passes without running anything if its commit lacks the files. */
 export const hasRunTests = ({ verdict }: Fact): boolean => (verdict?.verify?.ms ?? 0) > 0;

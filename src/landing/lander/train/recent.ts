@@ -3,6 +3,7 @@
  * newest one. They affect when and where checks run, and never a verdict.
  */
 import type { Result } from "../../queue/chain/messages.ts";
+import { EARLY_SHARE } from "./probes.ts";
 
 export interface Recent {
   /** How long a passing run may be expected to take, or 0 if that is unknown. */
@@ -11,6 +12,8 @@ export interface Recent {
   readonly failureRate: number;
   /** How long an early probe takes, if one was recorded. */
   readonly probeMs?: number | undefined;
+  /** The digests of the `rerun` commands with which an early probe has reached its limit, newest last. */
+  readonly slowReruns?: string[] | undefined;
   /** The last two sites whose runs decided a ticket, newest first, with the time of that result. */
   readonly sites?: { site: string; at: number; kernel?: string | undefined }[] | undefined;
 }
@@ -21,6 +24,7 @@ export const RATE_WEIGHT = 1 / 64;
 const DECAY = 0.95;
 /** One slow test must not end early probes for good. Their length counts as at most this share of a run, and then decays. */
 const PROBE = { most: 1 / 4, decay: 0.98 };
+const MAX_SLOW_RERUNS = 8;
 /** A site that has decided no ticket for this long is taken to be gone. */
 const SITE_LIFETIME_MS = 3600_000;
 
@@ -40,11 +44,27 @@ export function recentAfter(before: Recent, result: Result): Recent {
   const sites = site === undefined ? others : [{ site, at, ...kernel }, ...others].slice(0, 2);
   const figures = figuresAfter(before, result);
   const probeMs = probeMsAfter(before, result, figures.runMs);
-  return { ...figures, ...(probeMs > 0 && { probeMs }), ...(sites.length > 0 && { sites }) };
+  const slowReruns = slowRerunsAfter(before, result, figures.runMs);
+  return {
+    ...figures,
+    ...(probeMs > 0 && { probeMs }),
+    ...(slowReruns.length > 0 && { slowReruns }),
+    ...(sites.length > 0 && { sites }),
+  };
+}
+
+/** A probe's limit may have come from a guess at the length of a run, so it is judged again by the measured one. */
+function slowRerunsAfter({ slowReruns = [] }: Recent, { agentq }: Result, runMs: number): string[] {
+  const added = (agentq?.probes ?? [])
+    .filter(({ earlyMs = 0 }) => runMs > 0 && earlyMs > runMs * EARLY_SHARE)
+    .flatMap(({ slowRerun }) => slowRerun ?? []);
+  return [...new Set([...slowReruns, ...added])].slice(-MAX_SLOW_RERUNS);
 }
 
 function probeMsAfter({ probeMs = 0 }: Recent, { agentq }: Result, runMs: number): number {
-  const lengths = agentq?.probes?.flatMap(({ earlyMs }) => earlyMs ?? []) ?? [];
+  // A probe that reached its limit must not hold back those of the next `rerun`.
+  const finished = agentq?.probes?.filter(({ slowRerun }) => slowRerun === undefined) ?? [];
+  const lengths = finished.flatMap(({ earlyMs }) => earlyMs ?? []);
   return Math.floor(
     lengths.length > 0 ? Math.min(...lengths, runMs * PROBE.most) : probeMs * PROBE.decay,
   );

@@ -7,6 +7,7 @@ import { awaitsStack } from "../../../../src/landing/lander/train/following.ts";
 import { probeOf } from "../../../../src/landing/lander/train/probes.ts";
 import { recentAfter } from "../../../../src/landing/lander/train/recent.ts";
 import { suspicionOf } from "../../../../src/landing/lander/train/unconfirmed.ts";
+import { statusOf } from "../../../../src/landing/reports/documents/status.ts";
 import { BRANCH, createFleet } from "./fleet.ts";
 
 const COMMAND = "jest $AGENTQ_FAILED";
@@ -41,7 +42,7 @@ async function scene(
     await clock.sleep(5000);
     await requestCancel(queue, snapshot, ticket, { clock, by: "author" });
   }
-  async function land(files, { withdraws, ...draft } = {}) {
+  async function land(files, { withdraws, meanwhile, ...draft } = {}) {
     const [parent, before] = [fleet.fake.refs.get(BRANCH), fleet.started.length];
     for (const file of files) await fleet.run(fleet.submit("m", file, { parent, ...draft }));
     const runs = () =>
@@ -57,14 +58,14 @@ async function scene(
       heardAfter = [...new Set(runs())];
       if (withdraws) void withdraw(withdraws);
     }
-    await fleet.run(fleet.land("m", machine, {}, { onTrain }));
+    await fleet.run(Promise.all([fleet.land("m", machine, {}, { onTrain }), meanwhile?.()]));
     const landed = fleet.objects.files(fleet.fake.refs.get(BRANCH)).filter((file) =>
       files.includes(file)
     );
     return { runs: runs(), heardAfter, landed, tests: fleet.started[before].subject.tests };
   }
   await land(["earlier"]);
-  return Object.assign(land, { base: fleet.base, started: fleet.started });
+  return Object.assign(land, { base: fleet.base, fleet });
 }
 
 test("an author hears of a collision before any whole run, and one pass lands the others", async () => {
@@ -123,13 +124,49 @@ test("a probe gives its files to no other suite", () => {
   ]);
 });
 
-test("an early probe that hangs ends after one and a half checks", async () => {
-  const land = await scene();
-  await land(["a.test.js", "b"]);
-  assert.deepEqual(land.started.slice(1).map(({ checks }) => checks[0].timeoutMs), [
-    48_000,
-    60_000,
-  ]);
+test("a slow early probe ends at a third of a check, and no machine makes another until rerun changes", async () => {
+  const fleet = createFleet(1, SETTINGS, ["base"], 120_000);
+  const lasts = (_, { tests }) => tests ? 25_000 : 30_000;
+  async function land(name, files, rerun) {
+    const [parent, before] = [fleet.fake.refs.get(BRANCH), fleet.started.length];
+    for (const file of files) await fleet.run(fleet.submit(name, file, { parent }));
+    const machine = fleet.machine(name, { runMs: 30_000, command: "jest", rerun, lasts });
+    await fleet.run(fleet.land(name, machine));
+    return fleet.started.slice(before).map(({ subject }) => subject.limitMs ?? "whole");
+  }
+  const slow = `make && ${COMMAND}`;
+  await land("first", ["earlier"], slow);
+  assert.deepEqual(await land("first", ["a.test.js", "b"], slow), [10_000, "whole"]);
+  assert.deepEqual(await land("second", ["c.test.js", "d"], slow), ["whole"]);
+  assert.deepEqual(await land("third", ["e.test.js", "f"], COMMAND), [10_000, "whole"]);
+});
+
+test("a slow rerun is remembered for good, unless the probe's limit was too short a guess", () => {
+  const result = { agentq: { probes: [{ earlyMs: 7000, slowRerun: "slow" }] } };
+  const after = (runMs) => recentAfter({ runMs, failureRate: 0 }, result);
+  assert.deepEqual([0, 300_000].map((runMs) => after(runMs).slowReruns), [undefined, undefined]);
+  let recent = after(21_000);
+  for (let tickets = 0; tickets < 500; tickets++) recent = recentAfter(recent, {});
+  assert.deepEqual(recent.slowReruns, ["slow"]);
+});
+
+test("status on another machine shows a probe while it runs, and no longer", async () => {
+  const land = await scene({ probeMs: 3000 });
+  const { fleet } = land;
+  const runsNow = async () => {
+    const { queue, snapshot } = await fleet.open("reader");
+    const options = { remote: "", limit: 9, submissions: [], contains: async () => true };
+    return (await statusOf(queue, snapshot, options)).runs.map(({ probe = false }) => probe);
+  };
+  const seen = [];
+  async function look() {
+    for (const ms of [2000, 4000]) {
+      await fleet.world.clock("reader").sleep(ms);
+      seen.push(await runsNow());
+    }
+  }
+  await land(["a.test.js", "b"], { meanwhile: look });
+  assert.deepEqual(seen, [[true], [false]]);
 });
 
 test("a project whose probes are slow stops making them, and tries again later", async () => {
