@@ -29,7 +29,7 @@ test("a wait behind a colleague's failure speaks only of the caller's tasks", ()
       await until("the first line", () => output !== "");
       assert.match(
         await ada(`${onLaptop}; agentq status`),
-        /^ {2}2 .*waits while agentq finds which change broke a check$/m,
+        /^ {2}2 .*was in a failed run, and waits while agentq finds which change broke it$/m,
       );
     } finally {
       write(marks, "go", "");
@@ -37,7 +37,7 @@ test("a wait behind a colleague's failure speaks only of the caller's tasks", ()
     }
     assert.equal(
       output.replace(/\b[0-9a-f]{12}\b/g, "ID"),
-      `tasks 1 and 2 wait while agentq finds which change broke a check
+      `tasks 1 and 2 were in a failed run, and wait while agentq finds which change broke it
 Updated your files from main: one
 ticket 1: landed ID as ID on ID
   "one" changed one

@@ -45,7 +45,11 @@ const CASES = [
   [{ facts: [run(0, 1)] }, "tasks 2 and 4 wait for another task's check, about 1m 10s more"],
   [{ facts: [run(2, 2)], now: 50_000 }, "task 2 is being checked; task 4 waits for another task's check"],
   [{}, "tasks 2 and 4 wait for a job slot on this machine, held by task 9 of shop"],
-  [{ facts: [failed, run(0, 1)] }, "tasks 2 and 4 wait while agentq finds which change broke a check"],
+  [{ facts: [failed, run(0, 1)] }, "tasks 2 and 4 were in a failed run, and wait while agentq finds which change broke it"],
+  [
+    { facts: [{ ...failed, subject: run(0, 2).subject }, run(0, 1)] },
+    "task 2 was in a failed run, and waits while agentq finds which change broke it; task 4 waits while agentq finds which change broke a check",
+  ],
   [{ probes: [probe(EARLY)] }, "tasks 2 and 4 wait for a quick run of the tests that changed or failed lately"],
   [
     { probes: [probe("x")], states: { 2: { state: "suspect", guess: { basis: "probed", failure: failed } } } },

@@ -3,7 +3,7 @@ import type { Call } from "../call/options.ts";
 import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
 import { hasResult } from "../../queue/chain/early.ts";
 import { taskNumberOf } from "../../queue/chain/task-names.ts";
-import { runningIn, waitOf } from "../../lander/loop/describe-wait.ts";
+import { runningIn, waitOf, withHeldFailures } from "../../lander/loop/describe-wait.ts";
 import { describeObstacle } from "../../lander/loop/progress.ts";
 import type { Action, View, Work } from "../../lander/loop/view.ts";
 import { estimateWaits } from "../../reports/estimate.ts";
@@ -78,7 +78,9 @@ export function followProgress(
         if (!isNews || view.control.cancelled.includes(ticket)) return;
         const tasks = latest();
         const isBehindOthers = !own.has(view.snapshot.next) &&
-          tasks.some(({ activity }) => activity.is === "behind a failure");
+          tasks.some(({ activity }) =>
+            ["behind a failure", "in a failed run"].includes(activity.is)
+          );
         const lacksSlot = turn?.why === "not-now" && turn.wait?.waitReason === "slot";
         const lacksCpus = action.do === "sleep" && action.lacksCpus?.load === "full";
         const isInstalling = tasks.some(({ activity }) =>
@@ -103,7 +105,8 @@ function progressAt(view: View, action: Action, tasks: readonly QueuedTask[]): T
     const activity: Activity = because === null ? { is: "queued" } : { is: "held", because };
     return waiting.map((task) => ({ ...task, activity }));
   }
-  const { train, machine: { name, slotHolders } } = work;
+  const { name, slotHolders } = work.machine;
+  const train = withHeldFailures(work);
   const running: ActiveRun[] = runningIn(work);
   if (action.do === "start") {
     const subject = { ...action.span.subject, fresh: action.fresh };

@@ -1,9 +1,10 @@
 /** Says what a process with nothing to do waits for. */
 import { numberOf } from "../../queue/chain/chain.ts";
-import { covers, type Fact, isRunning } from "../train/facts.ts";
+import { covers, type Fact, hasFailed, isRunning } from "../train/facts.ts";
 import { isScreening } from "../train/run-kind.ts";
 import type { SharedHost } from "../train/shared-host.ts";
 import { stageOf, type Wait } from "../train/states.ts";
+import type { Train } from "../train/train.ts";
 import type { Turn, View, Work } from "./view.ts";
 import { describeProcess } from "../../queue/chain/process-name.ts";
 
@@ -13,6 +14,13 @@ export function runningIn({ train, facts, probes = [] }: Work): Fact[] {
     facts.some((one) => one.id === id && one.machine === machine && !isRunning(one));
   return [...train.facts, ...facts.filter(isScreening), ...probes]
     .filter((fact) => isRunning(fact) && !hasEnded(fact));
+}
+
+/** The train with such a failure as what it is. */
+export function withHeldFailures({ train, facts }: Work): Train {
+  const failureOf = ({ id, machine }: Fact): Fact | undefined =>
+    facts.find((one) => one.id === id && one.machine === machine && hasFailed(one));
+  return { ...train, facts: train.facts.map((run) => isRunning(run) && failureOf(run) || run) };
 }
 
 export function waitOf(
@@ -44,7 +52,7 @@ export function describeWait(
   const screening = work.facts.filter((fact) => isScreening(fact) && isRunning(fact));
   const run = [...here, ...screening]
     .find((fact) => own === undefined || work.mode !== "shared" || covers(fact, own));
-  const shown = run ?? work.probes?.find(isRunning);
+  const shown = run ?? work.probes?.find((probe) => probe.local && isRunning(probe));
   if (shown) return { why: "running", subject: shown.subject };
   if (work.isClaimImplied && lock.state === "taken") {
     return { why: "not-now", because: `${describeProcess(lock.holder)} is landing` };
