@@ -60,7 +60,8 @@ export const RESULT: Descriptions = {
   "undone.command":
     "The command that lands reverted work again, or drops removed work from a clone. If no reverting commit is known, it prints the change.",
   "undone.why": "For somebody else's revert under `requires` 0.7: its author and message.",
-  command: "After some refusals: the command to run next.",
+  command:
+    "After some refusals: the command to run next. From `submit --background`: the command to run before the next task, for this task or an earlier one.",
   branch:
     "`submit`, `wait` and `revert` add the branch, unless it is the default one. Below `requires` 0.9, `wait --key` also adds that one in a worktree of another branch.",
   task:
@@ -86,7 +87,8 @@ export const RESULT: Descriptions = {
   "newChecks.command": "The command.",
   "newChecks.ms": "Its time in milliseconds.",
   "newChecks.output": "Its last lines.",
-  advice: "For this clone's refused set-up: the likely causes and the next step.",
+  advice:
+    "For this clone's refused set-up: the likely causes and the next step. From `submit --background`: the problem of this task or an earlier one, and the next step.",
   giveUp:
     "After the refusal of this clone's work: the command that gives it up, and keeps it under a backup ref.",
   accepts: "The gate findings that the ticket accepted with `--accept`.",
@@ -130,7 +132,8 @@ export const RESULT: Descriptions = {
   "changedMeanwhile.names.name": "The name.",
   "changedMeanwhile.names.how":
     "What the other task did to its declaration. `used`: it added a use, and this task changed the declaration.",
-  unconfirmedFailure: "While queued: a check has failed, but the ticket may still land.",
+  unconfirmedFailure:
+    "While queued: a check has failed, but the ticket may still land. From `submit --background`, it is about an earlier task.",
   ...within("unconfirmedFailure", UNCONFIRMED_FAILURE),
   flaky: "Commands that failed and then passed on a retry.",
   flakyTests: "With `requires` 0.9: the tests that their output named.",

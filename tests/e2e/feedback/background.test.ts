@@ -1,24 +1,57 @@
-/** A background submit does as little as it can before it returns. */
+/** A background submit tells what is known of its worktree's tasks, and returns promptly. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { hintAfter, requiring, SUBMIT } from "../shared-tasks/steps.ts";
-import { isPush, withWorld } from "../submit/world.ts";
+import { hintAfter, SUBMIT } from "../shared-tasks/steps.ts";
+import { isPush, withoutIds, withWorld } from "../submit/world.ts";
 
 // Without a job slot, the detached waiter lands nothing before the test asks for it.
 const BACKGROUND = "agentq submit --background --jobs 0";
 
-for (const [version, isLeftToWait] of [["0.9", true], ["0.8", false]]) {
-  test(`with ${version}, a conflict ahead is first offered by ${isLeftToWait ? "wait" : "submit"}`, () =>
-    withWorld(async ({ ada, ben, titles }) => {
-      if (!isLeftToWait) await ben(requiring(version));
-      await ben(`save Login list; ${SUBMIT}`);
-      const submitted = await ada(`git pull -q; save Visits list; ${BACKGROUND}`);
-      assert.equal(submitted.includes("--with 0"), !isLeftToWait, submitted);
-      const offer = hintAfter("To resolve", await ada("agentq wait --wait-timeout 600", 3));
-      await ada(`${offer}; sed -i '/^[<=>]/d' list; ${SUBMIT}; agentq wait`);
-      assert.deepEqual(titles().slice(-2), ["Login", "Visits"]);
-    }));
-}
+test("a conflict ahead is offered by submit, and again by wait if the agent has passed over it", () =>
+  withWorld(async ({ ada, ben, titles }) => {
+    await ben(`save Login list; ${SUBMIT}`);
+    assert.equal(
+      withoutIds(await ada(`save Visits list; ${BACKGROUND}`)),
+      `ticket 1: ID is queued
+  This is task 1.
+  task 1 conflicts in list with task 0 "Login".
+NEXT: To resolve it now, so that your task can land whether or not task 0 does, run agentq reopen 1 --with 0
+  Do that before you begin another task.
+`,
+    );
+    await ada("save Notes notes");
+    const { number, command } = await ada.json("submit --background --jobs 0");
+    assert.deepEqual([number, command], [2, "agentq reopen 1 --with 0"]);
+    assert.equal(hintAfter("To resolve", await ada("agentq wait --wait-timeout 600", 3)), command);
+    assert.match(await ada(`${command}; sed -i '/^[<=>]/d' list; ${BACKGROUND}`), /Work on/);
+    await ada("agentq wait");
+    assert.deepEqual(titles(), ["Login", "Visits", "Notes"]);
+  }));
+
+test("a refusal that the agent has not seen is the next step", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada(`save One one.c; ${SUBMIT}`);
+    await ben("agentq land");
+    const text = await ada(`agentq start; save Two two; ${BACKGROUND}`);
+    assert.match(await ada(hintAfter("NEXT: task 0 .* did not land", text), 1), /agentq reopen 0/);
+  }));
+
+test("the offers take two requests, and an origin that hangs does not keep the submit", () =>
+  withWorld(async ({ ada, ben, server }) => {
+    const afterPush = () => server.log.slice(server.log.findLastIndex(isPush) + 1);
+    for (const name of ["a", "b", "c"]) await ben(`save ${name} ${name}; ${SUBMIT}`);
+    assert.match(await ada(`save One one; ${BACKGROUND}`), /Work on/);
+    assert.ok(afterPush().length <= 2, `${afterPush().length} requests`);
+
+    await ben(`save Login list; ${SUBMIT}`);
+    server.log.length = 0;
+    server.intercept = (exchange) => !isPush(exchange) && server.log.some(isPush);
+    const { status, text } = await ada.start(`save Visits list; ${BACKGROUND}`).done;
+    server.intercept = null;
+    assert.deepEqual([status, afterPush().length], [0, 1], text);
+    assert.match(text, /Work on/);
+    assert.doesNotMatch(text, /s so far/);
+  }));
 
 test("behind a waiting ticket, a submit reads the queue again just before its push", () =>
   withWorld(async ({ ada, ben, server }) => {

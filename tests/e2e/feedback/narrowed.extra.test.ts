@@ -65,6 +65,23 @@ test("wait shows the failure of a later task, and its one step repairs it", () =
     assert.deepEqual(titles().slice(-3), ["Good", "Other", "Use"]);
   }));
 
+test("the next background submit offers the repair, also on top of a waiting task", () =>
+  withSlowTests(async ({ ada, ben, titles, startLanders, finish }) => {
+    await ben(`sed -i s/strip/trim/ lib.c; ${SUBMIT} -m Rename`);
+    await ada(`${USE}; ${SUBMIT} -m Use`);
+    startLanders();
+    await until("the narrowed failure", async () => FAILED_TWICE.test(await ada("agentq status")));
+    const text = await ada("save Notes notes; agentq submit --background --jobs 0");
+    assert.match(text, FAILED_TWICE);
+    assert.doesNotMatch(text, /Work on/);
+    const command = hintAfter("\nNEXT: To repair task 2 now", text);
+    assert.equal(command, "agentq reopen 2 --with 1");
+    await ada(`${command}; grep trim lib.c; sed -i s/strip/trim/g use.c; ${SUBMIT}`);
+    await finish();
+    await ada("agentq wait");
+    assert.deepEqual(titles().slice(-3), ["Rename", "Use", "Notes"]);
+  }));
+
 test("wait offers a repair on top of the waiting task that removed the name", () =>
   withSlowTests(async ({ ada, ben, titles, startLanders, finish }) => {
     await ben(`sed -i s/strip/trim/ lib.c; ${SUBMIT} -m Rename`);

@@ -10,7 +10,7 @@ import { inQueueFor } from "../call/queue-for.ts";
 import { openSession } from "../call/session.ts";
 import { reportingWarnings } from "../call/warnings.ts";
 import { createPipeline, runSubmit } from "../submission/run.ts";
-import type { Pipeline, Prepared } from "../submission/types.ts";
+import type { PendingTicket, Pipeline, Prepared } from "../submission/types.ts";
 import { TASK_NAME } from "../../clone/tasks/task.ts";
 import { aroundSubmit } from "./tasks/around.ts";
 import { notingQuestion } from "./tasks/open-question.ts";
@@ -60,7 +60,7 @@ export function run(context: Call<ResultDocument>, options: Options): Promise<Re
     await recoverTasks(context);
     context.needsTip = noWait ? "in-clone" : "for-lander";
     const inQueue = (call: Call<ResultDocument>): Promise<ResultDocument> =>
-      aroundSubmit(call, options, () => submit(call, { ...options, noWait }));
+      aroundSubmit(call, options, (onPending) => submit(call, { ...options, noWait }, onPending));
     if (options.pr !== undefined) return await inQueue(context);
     const { candidate: revision, replace, after } = options;
     const subject = { is: "commit", revision, names: replace ?? after } as const;
@@ -71,8 +71,9 @@ export function run(context: Call<ResultDocument>, options: Options): Promise<Re
 async function submit(
   context: Call<ResultDocument>,
   options: Options,
+  onPending: (pending: PendingTicket) => void,
 ): Promise<ResultDocument> {
-  const pipeline = createPipeline(context, options);
+  const pipeline = createPipeline(context, { ...options, onPending });
   const prepared = options.pr === undefined
     ? await prepareRequest(context, options, pipeline.warn)
     : await preparePullRequest(pipeline, options, options.pr);

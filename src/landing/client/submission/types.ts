@@ -18,6 +18,8 @@ export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly noWait?: boolean;
   /** With `noWait`: have the ticket checked and landed after the call. */
   readonly background?: boolean | undefined;
+  /** Called before the ticket is reported as queued. */
+  readonly onPending?: (pending: PendingTicket) => void;
   /** The caller says how to resolve a conflict. */
   readonly offersReopen?: boolean;
   /** All tasks of the caller in this queue, which the lines of progress are about. */
@@ -61,6 +63,11 @@ export interface Prepared {
   readonly session?: LandingSession;
   /** What to do after a conflict, for a commit that does not come from the working copy. */
   readonly conflictAdvice?: string | undefined;
+}
+
+export interface PendingTicket {
+  readonly queued: Queued;
+  readonly options: PipelineOptions;
 }
 
 /** A ticket to wait for. */

@@ -17,7 +17,7 @@ import { numberOf } from "../../queue/chain/chain.ts";
 import { describeMove } from "./base-moved.ts";
 import { decide } from "./decide.ts";
 import { leave } from "./leave.ts";
-import { observe } from "./observe.ts";
+import { observe, seenTrain } from "./observe.ts";
 import { createPatience, isUnattended } from "./patience.ts";
 import { perform } from "./perform.ts";
 import * as polling from "./polling.ts";
@@ -156,10 +156,7 @@ async function step(
       if (view.work) {
         rememberFront(session, view.work);
         session.seat.held()?.setShared?.(view.work.mode === "shared");
-        const { board, workspace } = session.tools!;
-        const hasOneMachine = view.work.mode !== "shared" || view.work.machine.isAlone;
-        const branch = { chains: session.queue.chains, snapshot, workspace };
-        await session.options.onTrain?.(view.work.train, board, branch, hasOneMachine);
+        await session.options.onTrain?.(...seenTrain(session, snapshot, view.work));
       }
       let next: Next = snapshot;
       for (const action of decide(view)) {

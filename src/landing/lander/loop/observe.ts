@@ -6,15 +6,17 @@ import { isAgentqError } from "../../../errors.ts";
 import { throwIfAborted } from "../../../platform/clock.ts";
 import { numberOf } from "../../queue/chain/chain.ts";
 import { hasResult, newestResult } from "../../queue/chain/early.ts";
-import type { Snapshot } from "../../queue/chain/snapshot.ts";
+import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { unfinishedPublication } from "../../queue/lease/branch-state.ts";
 import { type Control, readControl } from "../../queue/lease/control.ts";
+import { holderOf } from "../../queue/lease/held-lock.ts";
+import type { FailureWatch } from "../train/watch-failure.ts";
 import type { Stop } from "./lander-options.ts";
 import { observeBranch } from "./observe-branch.ts";
 import { urgentTickets } from "./observe-tickets.ts";
 import { lanesOf, observeRuns, observeWork } from "./observe-work.ts";
-import { openTools, type Session } from "./session.ts";
-import type { View } from "./view.ts";
+import { createSession, openTools, type Session } from "./session.ts";
+import type { View, Work } from "./view.ts";
 import { isThrottled } from "../../queue/chain/throttling.ts";
 
 /** A waiter reads the settings once the lock has been silent for this many milliseconds. */
@@ -34,7 +36,32 @@ export async function observe(
   return { ...view, spentRuns: (await observeRuns(session, snapshot, signal)).spent };
 }
 
-async function observeQueue(
+export type SeenTrain = Parameters<FailureWatch["see"]>;
+
+/** What `onTrain` receives. */
+export function seenTrain({ queue, tools }: Session, snapshot: Snapshot, work: Work): SeenTrain {
+  const { board, workspace } = tools!;
+  const hasOneMachine = work.mode !== "shared" || work.machine.isAlone;
+  return [work.train, board, { chains: queue.chains, snapshot, workspace }, hasOneMachine];
+}
+
+/** The train as a waiter would see it now, for a caller that lands nothing. Null if only the lock holder can see it. */
+export async function lookAtTrain(
+  queue: Queue,
+  snapshot: Snapshot,
+  options: Session["options"],
+): Promise<SeenTrain | null> {
+  const { clock, signal } = options;
+  const session = createSession(queue, options);
+  const holder = holderOf(snapshot.lock);
+  const lock: View["lock"] = holder === null ? { state: "free" } : { state: "taken", holder };
+  const view = await observeControl(session, snapshot, lock, clock.wall(), signal);
+  const work = view.end ? null : await observeWork(session, view, signal);
+  return work && seenTrain(session, snapshot, work);
+}
+
+/** The view without the branch and the work. */
+async function observeControl(
   session: Session,
   snapshot: Snapshot,
   lock: View["lock"],
@@ -44,7 +71,7 @@ async function observeQueue(
   const { queue, seat, createdAt, options: { clock, ttl, attempts, until } } = session;
   const control = seat.held()?.control() ?? await readControl(queue, snapshot.lock, signal);
   const end = await endOf(session, snapshot, control, signal);
-  const view: View = {
+  return {
     ...{ snapshot, control, lock, createdAt, now, ttl, attempts, end, own: until },
     isYielding: clock.monotonic() < session.yieldUntil,
     isThrottled: isThrottled(queue),
@@ -55,6 +82,17 @@ async function observeQueue(
     branch: null,
     work: null,
   };
+}
+
+async function observeQueue(
+  session: Session,
+  snapshot: Snapshot,
+  lock: View["lock"],
+  now: number,
+  signal: AbortSignal,
+): Promise<View> {
+  const view = await observeControl(session, snapshot, lock, now, signal);
+  const { control, end } = view;
   const isPaused = end?.why === "paused";
   // A pause cannot stop a move that the host was asked for, so that is finished first.
   const isAsked = control.announced?.some(({ byHost }) => byHost) === true;

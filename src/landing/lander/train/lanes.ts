@@ -137,6 +137,9 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
 
   return {
     async read({ lanes = [], next }, signal) {
+      for (const [lane, head] of lanes.entries()) {
+        if (shared[lane]?.head === head) known[lane] = shared[lane];
+      }
       const moved = lanes.flatMap((head, lane) =>
         head === null || known[lane]?.head === head ? [] : [{ head, lane }]
       );

@@ -14,7 +14,8 @@ import type { Board } from "./board.ts";
 import type { Branch } from "./broken/since-last-pass.ts";
 import { changedMeanwhile } from "./collisions/meanwhile.ts";
 import { SEARCH_MS } from "./collisions/name-search.ts";
-import { isProbe } from "./run-kind.ts";
+import { hasFailed } from "./facts.ts";
+import { isControl, isProbe } from "./run-kind.ts";
 import { carsOf, suspectsIn, type Train } from "./train.ts";
 import { type Suspicion, suspicionOf, unconfirmedFailure } from "./unconfirmed.ts";
 
@@ -49,23 +50,31 @@ export interface FailureWatch {
   meanwhile(): Promise<OtherChange[]>;
 }
 
-/** @param onNotice called once, when a failure has stayed unconfirmed for a while */
+/**
+ * @param onNotice called once, when a failure has stayed unconfirmed for a while. Null for a caller that looks only
+ *   once. It will not be there for the result, so it hears of a second failure at once.
+ */
 export function watchFailure(
   ticket: number,
   signal: AbortSignal,
-  onNotice: (text: string) => void,
+  onNotice: ((text: string) => void) | null,
 ): FailureWatch {
   let seen: { suspicion: Suspicion; board: Board; train: Train; branch?: Branch } | null = null;
   let examined = { key: "", changes: [] as OtherChange[] };
   let hasNotified = false;
   let repeats = 0;
+  let lastRead = { key: "", report: "" };
 
   async function read(suspicion: Suspicion, board: Board): Promise<UnconfirmedFailure> {
-    // The report of another machine is on the origin. A wait must not fail for the lack of it.
-    const report = await board.report(suspicion.run, signal).catch((error) =>
-      isAgentqError(error) && !signal.aborted ? "" : Promise.reject(error)
-    );
-    return unconfirmedFailure(suspicion, report);
+    const key = `${suspicion.run.machine} ${suspicion.run.id} ${suspicion.run.startedAt}`;
+    if (key !== lastRead.key || lastRead.report === "") {
+      // The report of another machine is on the origin. A wait must not fail for the lack of it.
+      const report = await board.report(suspicion.run, signal).catch((error) =>
+        isAgentqError(error) && !signal.aborted ? "" : Promise.reject(error)
+      );
+      lastRead = { key, report };
+    }
+    return unconfirmedFailure(suspicion, lastRead.report);
   }
 
   async function meanwhile(): Promise<OtherChange[]> {
@@ -113,7 +122,8 @@ export function watchFailure(
       usesRemoved = changes.some((file) =>
         [file, ...file.names ?? []].some(({ how }) => how === "removed")
       );
-      if (!isAlone || hasNotified || board.age(suspicion.run.at) < NOTICE_AFTER_MS) return;
+      if (onNotice === null || !isAlone || hasNotified) return;
+      if (board.age(suspicion.run.at) < NOTICE_AFTER_MS) return;
       hasNotified = true;
       const failure = await read(suspicion, board);
       const line = firstFailure(failure.report) ?? firstMark(failure.report);
@@ -122,18 +132,26 @@ export function watchFailure(
     },
     doubt() {
       if (seen === null) return undefined;
+      const { suspicion, train, board } = seen;
+      const isLastChance = onNotice === null &&
+        (suspicion.isNarrowed === true || hasFailedTwice(train, ticket));
       // The one machine may be sick, unless its log names something that another task has removed.
-      if (!seen.suspicion.isRepeated && !isOneMachineEnough && !usesRemoved) return undefined;
-      const { first, last } = unconfirmedFailure(seen.suspicion, "");
-      const ageMs = seen.board.age(seen.suspicion.run.startedAt);
-      const isNarrowed = seen.suspicion.isNarrowed &&
-        (ageMs >= NOTICE_AFTER_MS || isProbe(seen.suspicion.run));
+      const isCredible = suspicion.isRepeated || isOneMachineEnough || usesRemoved;
+      if (!isCredible && !isLastChance) return undefined;
+      const { first, last } = unconfirmedFailure(suspicion, "");
+      const ageMs = isLastChance ? Infinity : board.age(suspicion.run.startedAt);
+      const isNarrowed = suspicion.isNarrowed &&
+        (ageMs >= NOTICE_AFTER_MS || isProbe(suspicion.run));
       return { first, last, ageMs, isNarrowed, involved };
     },
     current: async () => seen ? await read(seen.suspicion, seen.board) : undefined,
     meanwhile,
   };
 }
+
+const hasFailedTwice = ({ facts }: Train, ticket: number): boolean =>
+  facts.filter((run) => hasFailed(run) && !isControl(run) && run.subject.last === ticket).length >
+    1;
 
 /** Whether the ticket is a repair on top of one that still waits. A plain `reopen` would start without that repair. */
 function isOnUnlanded(train: Train, ticket: number): boolean {

@@ -2,11 +2,13 @@
 import { isAgentqError } from "../../../../errors.ts";
 import { isAncestor } from "../../../../git/history/history.ts";
 import type { Oid } from "../../../../git/types.ts";
+import { systemClock } from "../../../../platform/clock.ts";
 import { isReadOnly } from "../../../../platform/fs/read-only.ts";
 import { noteLine } from "../../call/line.ts";
 import type { Call } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
+import type { PendingTicket } from "../../submission/types.ts";
 import { needsSync } from "../../../queue/chain/reasons.ts";
 import { markSeen } from "../../../clone/tasks/events.ts";
 import { holds } from "../../../clone/tasks/holdings.ts";
@@ -23,7 +25,7 @@ import {
 import type { SyncDocument } from "../../../clone/working-copy/schemas.ts";
 import { readNotes, writeNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { callOn, ownTasks } from "./find.ts";
-import { refreshWaiting, unseenRefusals } from "./reminders.ts";
+import { refreshFrom, refreshWaiting, unseenRefusals } from "./reminders.ts";
 
 interface SubmitOptions {
   readonly message?: string | undefined;
@@ -38,10 +40,11 @@ interface SubmitOptions {
 export async function aroundSubmit(
   context: Call<ResultDocument>,
   options: SubmitOptions,
-  submit: () => Promise<ResultDocument>,
+  submit: (onPending: (pending: PendingTicket) => void) => Promise<ResultDocument>,
 ): Promise<ResultDocument> {
   const repository = context.repository();
   const { report, progress } = context;
+  const began = systemClock.monotonic();
   const message = options.message ?? null;
   const isOfHead = repository.workTree !== null && options.candidate === undefined &&
     options.pr === undefined;
@@ -55,18 +58,28 @@ export async function aroundSubmit(
 
   let reminders: string[] = [];
   let isReceived = false;
+  let pending: PendingTicket | undefined;
+  let offer: Partial<ResultDocument> = {};
   context.report = async (document, details) => {
     if (isOfHead && !isReadOnly(repository.gitDir)) {
       writeNotes(repository, { ...readNotes(repository), restored: undefined });
       await noteLine(context);
     }
-    if (document.ticket !== null) await refreshWaiting(context, document.task, options.noWait);
     const advisesWait = options.background === true && document.reason === "queued";
+    const left = advisesWait ? pending : undefined;
+    if (left) await refreshFrom(context, left.queued.session);
+    const isFresh = options.noWait || left !== undefined;
+    if (document.ticket !== null) await refreshWaiting(context, document.task, isFresh);
     reminders = unseenRefusals(context, document.task, advisesWait);
     for (const reminder of reminders) progress.warn(reminder);
-    return isReceived = await report(withWarnings(document, reminders), details);
+    if (left && (reminders.length > 0 || left.queued.ticket > left.queued.session.snapshot.next)) {
+      const { offerAfterSubmit } = await import("./submit-offer.ts");
+      offer = await offerAfterSubmit(context, left, systemClock.monotonic() - began);
+    }
+    return isReceived = await report(withWarnings({ ...document, ...offer }, reminders), details);
   };
-  const document = withWarnings(await submit(), reminders);
+  const submitted = await submit((ticket) => pending = ticket);
+  const document = withWarnings({ ...submitted, ...offer }, reminders);
   if (!isOfHead || !isReceived || document.outcome === "refused" || !readNotes(repository).detour) {
     return document;
   }

@@ -9,7 +9,7 @@ import type { Conflict, Item } from "./wait/view.ts";
 
 /** The first of the `candidates` that conflicts with a ticket ahead. Errors are left to the wait. */
 export async function knownConflict(
-  surveys: readonly Survey[],
+  surveys: readonly Pick<Survey, "call" | "session" | "items">[],
   candidates: readonly Item[],
   options: Parameters<typeof landerOptionsOf>[1],
 ): Promise<Conflict | null> {

@@ -2,7 +2,7 @@
 import { spell } from "../../../../advice/spell.ts";
 import { isAgentqError } from "../../../../errors.ts";
 import type { Call } from "../../call/options.ts";
-import { openSession } from "../../call/session.ts";
+import { type LandingSession, openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
 import { nextStep } from "../../../clone/tasks/next-step.ts";
@@ -45,6 +45,13 @@ export async function refreshWaiting(
   }
 }
 
+/** Reads the results of one queue from a snapshot that the command has already. */
+export async function refreshFrom(context: Call<unknown>, session: LandingSession): Promise<void> {
+  await refreshTasks(tasksOf(context), session, context.signal).catch((error) => {
+    if (!isAgentqError(error)) throw error;
+  });
+}
+
 /** Whether the task was only blocked, by a cause that has gone. `wait` then queues it again without the agent. */
 function isReadyAgain(task: Task, tasks: readonly Task[]): boolean {
   const facts = { tasks, refusals: new Map(), tip: null, now: 0, urgent: undefined };
@@ -60,6 +67,19 @@ export function unseenRefusals(
   reported?: string,
   advisesWait = false,
 ): string[] {
+  const reminder = reminderOf(context, reported);
+  return reminder && (reminder.needAgent.length > 0 || !advisesWait) ? [reminder.text] : [];
+}
+
+export interface Reminder {
+  /** It ends with the command. */
+  readonly text: string;
+  readonly command: string;
+  /** The tasks that `wait` cannot simply queue again. */
+  readonly needAgent: readonly Task[];
+}
+
+export function reminderOf(context: Call<unknown>, reported?: string): Reminder | null {
   const tasks = ownTasks(context);
   const isKnown = (task: Task): boolean => taskState(task) === "refused" && !hasUnseenRefusal(task);
   // A task that is blocked by a known refusal needs nothing of its own.
@@ -69,13 +89,13 @@ export function unseenRefusals(
   );
   const needAgent = unseen.filter((task) => !isReadyAgain(task, tasks));
   if (needAgent.length === 0) {
-    if (unseen.length === 0 || advisesWait) return [];
+    if (unseen.length === 0) return null;
     const more = unseen.length > 1 ? ` and ${unseen.length - 1} more` : "";
-    return [
-      `${describeTask(unseen[0]!)}${more} can be queued again. To do that, run ${
-        spell("wait", ANY_BRANCH)
-      }`,
-    ];
+    const command = spell("wait", ANY_BRANCH);
+    const text = `${
+      describeTask(unseen[0]!)
+    }${more} can be queued again. To do that, run ${command}`;
+    return { text, command, needAgent };
   }
   const refused = needAgent.map((task) => {
     const { ticket, reason } = lastTicket(task);
@@ -86,7 +106,6 @@ export function unseenRefusals(
   const command = tasks.some(isKnown)
     ? spell("wait", ANY_BRANCH, ...wordsFor(needAgent[0]!))
     : spell("wait", ANY_BRANCH);
-  return [
-    `${refused.slice(0, MAX_NAMED).join(", ")}${more} did not land. To see why, run ${command}`,
-  ];
+  const names = refused.slice(0, MAX_NAMED).join(", ");
+  return { text: `${names}${more} did not land. To see why, run ${command}`, command, needAgent };
 }

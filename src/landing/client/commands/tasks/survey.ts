@@ -112,7 +112,7 @@ export async function surveyQueue(call: Call<unknown>, address: QueueAddress): P
   };
 }
 
-async function readFacts(
+export async function readFacts(
   call: Call<unknown>,
   { queue, snapshot }: LandingSession,
   own: readonly Task[],

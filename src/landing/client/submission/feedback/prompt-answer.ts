@@ -45,9 +45,10 @@ export async function answerPromptly(
     if (submitted) {
       warnOfCaseClashesWithTip(pipeline, ticket.message.candidate, session.snapshot.tip!);
     }
-    const isLeftToWait = pipeline.options.background &&
-      isEnabled(await requirementOf(context, session), "forecastInWait");
-    if (isLeftToWait) return "examined";
+    // Such a submit ends with the offers of `wait`, which include this one.
+    const isOffered = pipeline.options.background &&
+      isEnabled(await requirementOf(context, session), "conflictNotice");
+    if (isOffered) return "examined";
     if (submitted && !submitted.conflictAdvice && queued.ticket > session.snapshot.next) {
       await (await import("./ticket-ahead.ts")).warnOfTicketAhead(
         pipeline,

@@ -99,12 +99,13 @@ export function adviceOnWaiting(
     ...parked.flatMap(describeParked),
     ...conflict ? [conflict.fact, conflict.offer] : [],
     `To keep waiting, run ${command}`,
-    ...failing.map((task) =>
-      `If ${labelOf(task)} caused that failure, you can repair it now: ${reopenCommand(task)}`
-    ),
+    ...failing.map(repairIfCause),
   ].join("\n");
   return { hint, command };
 }
+
+export const repairIfCause = (task: Task): string =>
+  `If ${labelOf(task)} caused that failure, you can repair it now: ${reopenCommand(task)}`;
 
 function describeParked({ task, step }: Item): string[] {
   if (task === null || step.do !== "park") return [];
