@@ -291,3 +291,30 @@ test("a result never depends on the order of the sides, and has each line of bot
   fc.assert(property, { numRuns: size(600, 30_000), seed: 1 });
   assert.ok(resolved > 100);
 });
+
+test("a new value comes after the other side's definitions, which it may call", () => {
+  const base = "def slug(s):\n    return s\n";
+  const [value, helper] = ["\n\nHOME = slug('Home')\n", "\n\ndef squeeze(s):\n    return s\n"];
+  assert.equal(merged("a.py", [base, base + value, base + helper]).text, base + helper + value);
+});
+
+test("new overloads stay directly above their implementation", () => {
+  const [top, body] = ["const z = 1;\n\n", "function format(x: unknown) {\n  return x;\n}\n"];
+  const signatures = "function format(x: string): string;\nfunction format(x: number): number;\n";
+  const pad = "const pad = (f: () => string) => f();\n\n";
+  const { text } = merged("a.ts", ["", signatures, pad].map((added) => top + added + body));
+  assert.ok(text.endsWith(signatures + body) && text.includes(pad.trim()), text);
+});
+
+test("a new `private` does not take in the method that the other side adds below it", () => {
+  const method = (name) => `\n  def ${name}\n    1\n  end\n`;
+  const bodies = [
+    method("z"),
+    `\n  private\n${method("z")}${method("b")}`,
+    method("z") + method("c"),
+  ];
+  assert.equal(
+    merged("a.rb", bodies.map((body) => `class A${method("a")}${body}end\n`)).text,
+    null,
+  );
+});

@@ -42,13 +42,22 @@ export function mergeBlocks(blocks: Three<Block>, mergeLines: LineMerge): string
       .join();
   const merged: Entry[] = [];
   let isAtTop = blocks[0].isAtTop === true;
+  const goesLast = isStrict ? lastAmong(lists) : new Set<string>();
+  let isInNewSection = false;
   for (const chunk of splitAtUnchanged(lists, blocks[0].splitsAtEdits)) {
+    // A line such as Ruby's `private` also applies to what the other side adds below it.
+    if (isInNewSection && chunk.slice(1).every((side) => side.some(({ id }) => !inBase.has(id)))) {
+      return null;
+    }
+    isInNewSection ||= chunk.flat().some(({ id, kind, isInert }) =>
+      kind === "statement" && isInert && !(inLeft.has(id) && inRight.has(id))
+    );
     // What both sides add in different places would be there twice.
     if (isStrict && addedByBoth(chunk[1]) !== addedByBoth(chunk[2])) return null;
     // Only a comment or a statement has a special meaning in the first line. So has Kotlin's `@file`.
     const isPlain = isStrict &&
       chunk.flat().every(({ text }) => /^(?:\w|#\[|@(?!file))/.test(text));
-    const entries = mergeChunk(chunk, separator, isAtTop && !isPlain, mergeLines);
+    const entries = mergeChunk(chunk, separator, isAtTop && !isPlain, mergeLines, goesLast);
     isAtTop &&= firstCode(chunk[0]) === undefined;
     if (entries === null) return null;
     for (const entry of entries) merged.push(entry);
@@ -118,6 +127,21 @@ export function sharedClaims([base, left, right]: Three<readonly Numbered[]>): s
   return [...only(one, other)].filter((claim) => ofRight.has(claim));
 }
 
+/**
+ * The new entries that must come after the other side's. A value may call what that side defines, and an overload's
+ * signature belongs directly above its implementation.
+ */
+function lastAmong([base, ...sides]: Three<Numbered[]>): Set<string> {
+  const inBase = byId(base);
+  const ids = sides.flatMap((side) =>
+    side.filter(({ id, key, claims }, i) =>
+      !inBase.has(id) &&
+      (claims.includes(STATEMENT_CLAIM) || side[i + 1]?.key === key && inBase.has(side[i + 1]!.id))
+    )
+  );
+  return new Set(ids.map(({ id }) => id));
+}
+
 /** Yields all entries in chunks. An entry that is the same in all three versions is a chunk of its own. */
 export function* splitAtUnchanged(
   lists: Three<Numbered[]>,
@@ -144,6 +168,7 @@ function mergeChunk(
   separator: string,
   isAtTop: boolean,
   mergeLines: LineMerge,
+  goesLast: ReadonlySet<string>,
 ): readonly Entry[] | null {
   const texts = mapThree(chunk, (entries) => renderEntries(entries, separator));
   const picked = pickChanged(texts);
@@ -152,7 +177,9 @@ function mergeChunk(
   if (byLine !== null) return [{ ...unnamed("statement", byLine), gap: "", text: byLine }];
   const addsAtTop = isAtTop && new Set(chunk.map(firstCode)).size > 1;
   if (addsAtTop || !onlyAddsNames(chunk)) return null;
-  const entries = interleave(chunk, separator, mergeLines);
+  const holdsLast = chunk.slice(1).map((side) => side.some(({ id }) => goesLast.has(id)));
+  if (holdsLast.every(Boolean) && goesLast.size > 1) return null;
+  const entries = interleave(chunk, separator, mergeLines, holdsLast);
   return entries === null || repeatsWords(texts, renderEntries(entries, separator))
     ? null
     : entries;
@@ -172,20 +199,23 @@ function onlyAddsNames([base, ...sides]: Three<Numbered[]>): boolean {
   });
 }
 
-/** Joins the entries of both sides, so that each side's order is kept. */
+/** Joins the entries of both sides, so that each side's order is kept. @param holdsLast see {@link lastAmong} */
 function interleave(
   [base, left, right]: Three<Numbered[]>,
   separator: string,
   mergeLines: LineMerge,
+  holdsLast: readonly boolean[],
 ): Entry[] | null {
   const [inBase, inLeft, inRight] = [byId(base), byId(left), byId(right)];
   const isShared = ({ id }: Numbered): boolean => inLeft.has(id) && inRight.has(id);
   // The next entry of each side is the last of its stack.
   const stacks = [left.toReversed(), right.toReversed()] as const;
+  const waits = (stack: Numbered[]): number =>
+    Number(holdsLast[stacks.indexOf(stack)] && stack.at(-1)!.kind !== "member");
   const merged: Entry[] = [];
   while (stacks.some((stack) => stack.length > 0)) {
     const [first] = stacks.filter((stack) => stack.length > 0 && !isShared(stack.at(-1)!))
-      .sort((a, b) => compareNew(a.at(-1)!, b.at(-1)!));
+      .sort((a, b) => waits(a) - waits(b) || compareNew(a.at(-1)!, b.at(-1)!));
     if (first === undefined) {
       const [one, other] = [stacks[0].pop()!, stacks[1].pop()!];
       const entry = one.id === other.id
