@@ -58,6 +58,16 @@ test("fetched commits alone, their repair, and those of a queued task need no an
     assert.deepEqual(files(), ["four", "one", "three", "two"]);
   }));
 
+test("merges and rebuilt commits that the clone has pushed stay its own when it fetches them", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ben("git switch -c topic; save One one; save Two two; save Three three");
+    await ben("agentq sync --set-aside HEAD~");
+    await ada("save Later later; git push");
+    await ben("git pull --no-rebase origin main; git push -u origin topic; git fetch");
+    await ben("save Four four; agentq submit");
+    assert.deepEqual(files(), ["four", "later", "one", "three"]);
+  }));
+
 test("below level 0.15, fetched commits land as before", () =>
   withWorld(async ({ ada, ben, files }) => {
     await ada(

@@ -13,7 +13,7 @@ import { SCRUB } from "./reflog.ts";
 
 /** The entries whose commit was made by that command. */
 const MADE =
-  /^(?:commit|cherry-pick|revert|am)\b|^(?:rebase|pull)[^:]*? \((?:pick|reword|edit|squash|fixup|continue)\):/;
+  /^(?:commit|cherry-pick|revert|am)\b|^(?:rebase|pull)[^:]*? \((?:pick|reword|edit|squash|fixup|continue)\):|^(?:merge|pull)[^:]*: Merge made/;
 /** The entries whose commit came from elsewhere. */
 const RECEIVED = /^(?:clone|fetch)\b|^pull[^:]*(?:: Fast-forward|\(start\):)|\bFETCH_HEAD$/;
 /** The entries whose commit merges one from elsewhere. */
@@ -24,6 +24,13 @@ export interface Fetched {
   readonly made: readonly Oid[];
   /** Those that it has fetched, in the given order. */
   readonly fetched: readonly Oid[];
+}
+
+/** A commit with its history, as it came from another repository or went to one. */
+interface Sighting {
+  readonly oid: Oid;
+  readonly seconds: number;
+  readonly isPush?: boolean;
 }
 
 /** A commit of which nothing is recorded is in neither list. */
@@ -53,20 +60,31 @@ export function sortByOrigin(clone: Repository, commits: readonly Oid[]): Fetche
 
   const wanted = new Set(rest);
   const oldest = rest.reduce((time, oid) => Math.min(time, timeOf(clone, oid)), Infinity);
-  const received = new Set([
+  const sightings: Sighting[] = [
+    ...[...clone.shallow].map((oid) => ({ oid, seconds: 0 })),
     ...clone.refs.list("refs/remotes/").filter(({ name }) => !name.endsWith("/HEAD"))
-      .flatMap(({ name, oid }) => fetchedValues(clone, name, oid)),
-    ...clone.shallow,
-    ...fetchHeads(clone),
-    ...entries.filter(({ message }) => RECEIVED.test(message)).map((entry) => entry.new),
+      .flatMap(({ name, oid }) => sightingsOf(clone, name, oid)),
+    ...entries.filter(({ message }) => RECEIVED.test(message))
+      .map(({ new: oid, seconds }) => ({ oid, seconds })),
     ...entries.filter(({ message }) => MERGED.test(message))
-      .flatMap((entry) => parentsOf(entry.new).slice(1)),
-  ]);
-  for (const oid of received) {
-    if (!wanted.has(oid) && timeOf(clone, oid) < oldest) continue;
-    for (const parent of parentsOf(oid)) received.add(parent);
+      .flatMap(({ new: merge, seconds }) =>
+        parentsOf(merge).slice(1).map((oid) => ({ oid, seconds }))
+      ),
+    ...fetchHeads(clone).map((oid) => ({ oid, seconds: Number.MAX_SAFE_INTEGER })),
+  ].sort((a: Sighting, b: Sighting) =>
+    a.seconds - b.seconds || Number(!!a.isPush) - Number(!!b.isPush)
+  );
+  // The first sighting of a commit counts, because a fetch also brings back what the clone has pushed.
+  const isPushed = new Map<Oid, boolean>();
+  for (const { oid: start, isPush = false } of sightings) {
+    const pending = [start];
+    for (const oid of pending) {
+      if (isPushed.has(oid)) continue;
+      isPushed.set(oid, isPush);
+      if (wanted.has(oid) || timeOf(clone, oid) >= oldest) pending.push(...parentsOf(oid));
+    }
   }
-  return { made: own, fetched: rest.filter((oid) => received.has(oid)) };
+  return { made: own, fetched: rest.filter((oid) => isPushed.get(oid) === false) };
 }
 
 /** A commit that the clone lacks counts as the oldest. */
@@ -87,12 +105,18 @@ function* reflogsOf(clone: Repository): Generator<ReflogEntry[]> {
   for (const { name } of clone.refs.list("refs/heads/")) yield readReflog(clone, name);
 }
 
-/** The values of a remote-tracking ref that no push of this clone gave it. `git clone` writes no entry. */
-function fetchedValues(clone: Repository, ref: string, current: Oid): Oid[] {
+/** The values of a remote-tracking ref. `git clone` writes no entry for the first one. */
+function sightingsOf(clone: Repository, ref: string, current: Oid): Sighting[] {
   const log = readReflog(clone, ref);
   const first = log.length === 0 ? current : log.at(-1)!.old;
-  const later = log.filter(({ message }) => message !== "update by push");
-  return [...first ? [first] : [], ...later.map((entry) => entry.new)];
+  return [
+    ...first ? [{ oid: first, seconds: 0 }] : [],
+    ...log.map(({ new: oid, seconds, message }) => ({
+      oid,
+      seconds,
+      isPush: message === "update by push",
+    })),
+  ];
 }
 
 function fetchHeads({ gitDir }: Repository): Oid[] {
