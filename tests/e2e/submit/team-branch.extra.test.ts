@@ -22,7 +22,7 @@ const cloneInto = (name, how) =>
 async function setUp({ ada, ben }) {
   await ben(BEFORE_AGENTQ);
   const plain = await ada("git pull; git switch dev; agentq init");
-  assert.doesNotMatch(plain, /agentq submit/);
+  assert.doesNotMatch(plain, /agentq submit(?! --branch dev)/);
   await ada(printed(await ada(printed(plain, "If your team works on dev")), "land them"));
 }
 
@@ -73,8 +73,17 @@ test("from init to a release, main moves only when it is named", () =>
     await ada(printed(question, "as a merge"));
     await ada("agentq wait");
     const before = git(origin, "rev-parse", "main");
+    await ada("echo x > after; agentq submit -m After");
     await ben(`${cloneInto("fresh", "git clone -q")}; echo x > four; agentq submit -m Four`);
-    assert.deepEqual(filesOf(origin, "dev"), ["fix", "four", "one", "three", "two", "unreleased"]);
+    assert.deepEqual(filesOf(origin, "dev"), [
+      "after",
+      "fix",
+      "four",
+      "one",
+      "three",
+      "two",
+      "unreleased",
+    ]);
     assert.equal(git(origin, "rev-parse", "main"), before);
   }));
 
@@ -124,7 +133,7 @@ test("a clone that has not seen the team move follows it, and a missing branch s
     assert.deepEqual([filesOf(origin, "main"), filesOf(origin, "dev")], [[], ["one"]]);
 
     git(origin, "branch", "-m", "dev", "gone");
-    const missing = await ada("save Two two; agentq submit", 2);
+    const missing = await ada("git fetch --prune; save Two two; agentq submit", 2);
     assert.match(missing, /no branch "dev", but agentq.json on main names it/);
     await ada(printed(missing, "Begin with"));
     await ada(`sed -i 's/"dev"/"gone"/' agentq.json; agentq submit -m Rename`);

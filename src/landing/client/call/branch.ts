@@ -19,7 +19,7 @@ import { isOwn, isSameOrigin, type SubmitPlace } from "../../clone/outbox/matchi
 import { openOutbox, type SubmissionRecord } from "../../clone/outbox/submissions.ts";
 import { currentLine, lastSeenTip } from "../../clone/working-copy/switch/lines.ts";
 import type { Context } from "./context.ts";
-import { defaultBranchOf } from "./default-branch.ts";
+import { defaultBranchOf, reasonFor } from "./default-branch.ts";
 import { placeOf, reaches, stateOrNull } from "./session.ts";
 import {
   lastNamedBranch,
@@ -131,11 +131,13 @@ export async function assertBranchIsClear(
   if (context.branch !== null) return;
   const usual = defaultBranchOf(origin);
   const isNamed = usual !== null && usual.namedBy !== null;
-  assertSettingsAgree(context, names.branchName);
+  if (!isNamed) assertSettingsAgree(context, names.branchName);
   const upstream = upstreamOf(context);
   if (upstream === null || upstream === names.branchName) return;
   // A fresh clone tracks the origin's HEAD, whatever the settings say.
-  if (isNamed && upstream === usual.head) return;
+  if (isNamed && upstream === usual.head) {
+    return context.progress.line(`work lands on ${usual.branch}, because ${reasonFor(usual)}`);
+  }
   const ref = `${names.namespace}/${upstream}/queue`;
   const head = `refs/heads/${upstream}`;
   const { refs } = await origin.refs([ref, head, names.branch], context.signal);
@@ -172,7 +174,7 @@ export async function assertBranchIsClear(
   );
 }
 
-/** A branch that names itself, although the origin's HEAD says otherwise, would split the team. @throws `usage` */
+/** A branch that names itself, although the settings on the origin's HEAD name none, would split the team. @throws `usage` */
 function assertSettingsAgree(context: Context, usual: string): void {
   const clone = context.repositoryOrNull();
   const own = clone && worktreeSetting(clone)?.branch;

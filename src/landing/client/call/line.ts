@@ -108,8 +108,9 @@ export async function usualBranch(context: Context): Promise<string> {
 /**
  * Records that HEAD is for the branch that the call named, unless git's configuration says what HEAD tracks.
  * A failure is only a warning.
+ * @param isSubmitted HEAD was submitted there. If the usual branch has it, that was a release, and the worktree stays as it is.
  */
-export async function noteLine(context: Call<unknown>): Promise<void> {
+export async function noteLine(context: Call<unknown>, isSubmitted = false): Promise<void> {
   const { remote, branch } = context;
   const repository = context.repository();
   const { objects, gitDir } = repository;
@@ -123,6 +124,8 @@ export async function noteLine(context: Call<unknown>): Promise<void> {
     const isRecorded = currentLine(repository, remote) !== null;
     if (!isRecorded && !isEnabled(requirementAt(objects, tip), "separateTasks")) return;
     const usual = await usualBranch(context);
+    const released = isSubmitted && usual !== branch && lastSeenTip(repository, remote, usual);
+    if (released && isAncestor(objects, head, released)) return;
     const [fork] = mergeBases(objects, tip, head);
     if (fork === undefined || local === `refs/heads/${usual}`) return;
     writeNotes(repository, withLine(readNotes(repository), { local, remote, branch, usual, fork }));

@@ -5,7 +5,6 @@
 import fs from "node:fs";
 import { basename, delimiter, dirname, join, resolve } from "node:path";
 import process from "node:process";
-import { spell } from "../../../advice/spell.ts";
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { isInstalled } from "../../settings/sandbox.ts";
 import { SECTION_MARKER, SKILL_FILE } from "./instructions.ts";
@@ -13,6 +12,7 @@ import { joinPath, type Project } from "./project.ts";
 import { isInside } from "./saved-file.ts";
 import type { Weakness } from "./weak-checks.ts";
 import { readText } from "./work-tree-project.ts";
+import { spellInit } from "../../settings/rules-advice.ts";
 
 const SKILLS = [SKILL_FILE, ".claude/skills/agentq/SKILL.md"];
 const OVERRIDE = "AGENTS.override.md";
@@ -63,7 +63,7 @@ export function lostInstructions(top: string): Weakness[] {
     problem: `the section "Landing changes" is missing from ${
       lacking.join(" and ")
     }, so agents will not know about the queue`,
-    remedy: `Run ${spell("init")}, which adds it again, and land the change.`,
+    remedy: `Run ${spellInit()}, which adds it again, and land the change.`,
   }, ...found];
 }
 

@@ -7,11 +7,11 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join, posix } from "node:path";
-import { spell } from "../../../advice/spell.ts";
 import { CLAUDE_IMPORT, type Instructions, SECTION_MARKER } from "./instructions.ts";
 import { listPaths, pathWithin, type Project } from "./project.ts";
 import type { Weakness } from "./weak-checks.ts";
 import { readText } from "./work-tree-project.ts";
+import { spellInit } from "../../settings/rules-advice.ts";
 
 const IMPORTS_AGENTS = /(?:^|\s)@(?:\.\.?\/)?AGENTS\.md\b/;
 const POINTER = "Read `CLAUDE.md` first, which has the rules of this project.";
@@ -66,7 +66,7 @@ export function hiddenInstructions(project: Project): Weakness[] {
   if (nested.length > 0) {
     found.push({
       problem: `CLAUDE.md keeps Claude Code from reading ${nested.join(", ")}`,
-      remedy: `Run ${spell("init")}, which adds an import beside each, and land those files.`,
+      remedy: `Run ${spellInit()}, which adds an import beside each, and land those files.`,
     });
   }
   if (

@@ -3,6 +3,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { applyEdits } from "jsonc-parser";
 import { spell } from "../../../../advice/spell.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import { writingTo } from "../../../../platform/fs/durable.ts";
 import { holds, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import {
@@ -20,18 +21,34 @@ import { isInside, savedText } from "../../../setup/init/saved-file.ts";
 import type { InitDocument } from "../../../setup/init/schemas.ts";
 import { insertion, treeOf } from "../../../setup/init/upgrade/json-edits.ts";
 import { readFile } from "../../../setup/init/work-tree-project.ts";
+import { defaultBranchOf } from "../../call/default-branch.ts";
 import type { Call } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 
 type InitCall = Call<InitDocument>;
 
 /** The value of `branch`. The origin's HEAD needs none, and can then be renamed. */
-export function branchToWrite(context: InitCall): string | undefined {
+export async function branchToWrite(context: InitCall): Promise<string | undefined> {
   const { branch, namesBranch, remote } = context;
   if (!namesBranch || branch === null) return undefined;
   const clone = context.repository();
-  const hasRemote = clone.config.subsections("remote").length > 0 || remote !== "origin";
-  return hasRemote && branch !== (lastSeenHead(clone, remote) ?? "main") ? branch : undefined;
+  // `init` is about to make an origin whose HEAD is that branch.
+  if (clone.config.subsections("remote").length === 0 && remote === "origin") return undefined;
+  return branch === (lastSeenHead(clone, remote) ?? await headOfOrigin(context))
+    ? undefined
+    : branch;
+}
+
+/** `init` also works while the origin is unreachable. */
+async function headOfOrigin(context: InitCall): Promise<string> {
+  try {
+    const origin = await context.origin();
+    await origin.refs(["refs/heads/main"], context.signal);
+    return defaultBranchOf(origin)!.head;
+  } catch (error) {
+    if (!isAgentqError(error) || context.signal.aborted) throw error;
+    return "main";
+  }
 }
 
 /** Adds `branch` to settings that name none. Returns whether it did. @throws `io-error` */

@@ -63,7 +63,7 @@ export async function aroundSubmit(
   context.report = async (document, details) => {
     if (isOfHead && !isReadOnly(repository.gitDir)) {
       writeNotes(repository, { ...readNotes(repository), restored: undefined });
-      await noteLine(context);
+      await noteLine(context, true);
     }
     const advisesWait = options.background === true && document.reason === "queued";
     const left = advisesWait ? pending : undefined;

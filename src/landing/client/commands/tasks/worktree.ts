@@ -119,13 +119,19 @@ export async function openWorktree(context: Context): Promise<Worktree> {
   const usual = await usualBranch(context);
   const tipOf = async (branch: string): Promise<Oid> =>
     lastSeenTip(repository, remote, branch) ?? (await fetchTip(context, branch)).tip;
+  // The settings may name a branch that is gone, and are corrected on another.
+  const usualTip = await tipOf(usual).catch((error) =>
+    isAgentqError(error, "branch-unknown") && context.branch !== null
+      ? tipOf(context.branch)
+      : Promise.reject(error)
+  );
   const line = currentLine(repository, remote);
   const tracked = trackedBy(repository, remote, local);
   const followed = [line?.branch, tracked].find((name) =>
     name && lastSeenTip(repository, remote, name)
   );
   const tasks = tasksOf(context).list();
-  const top = topTask(repository, tasks, await tipOf(usual), head);
+  const top = topTask(repository, tasks, usualTip, head);
   // The usual branch, or a line, may have merged the tasks of another branch.
   const isOwn = top !== null && (top.task.branch === (line?.branch ?? top.task.branch));
   const branch = line?.branch ?? (isOwn ? top.task.branch : followed) ?? usual;
@@ -137,7 +143,7 @@ export async function openWorktree(context: Context): Promise<Worktree> {
     base: isOwn ? top.base : null,
   };
   const tip = await tipOf(branch).catch((error) =>
-    isAgentqError(error, "branch-unknown") ? tipOf(usual) : Promise.reject(error)
+    isAgentqError(error, "branch-unknown") ? usualTip : Promise.reject(error)
   );
   const stored = await lazily(context, () => storeFiles(repository, copy));
   const copies = await lazily(context, () => findCopies(repository, tasks, submitted, tip));
