@@ -99,6 +99,8 @@ scenario(
     }
     const second = commit(inner, "Second");
     assert.equal(await recorded("unasked"), first);
+    const { warnings } = await runJson(agent, ["diff"]);
+    assert.match(warnings[0], /left out the move of the submodule lib .* -- lib$/);
     assert.equal(await recorded("named", "lib"), second);
     const third = commit(inner, "Third");
     git(agent.dir, "add", "--force", "lib");

@@ -90,13 +90,18 @@ export function collectChanges(
     takesSubmodule(checkedOut) {
       const { path } = checkedOut;
       if (named.includes(path)) return true;
-      if (ownIgnoreSetting(repository, openWorkTree(workTree), path) === "all") return false;
-      if (!isLeftBehind(checkedOut)) return true;
+      const isIgnored = ownIgnoreSetting(repository, openWorkTree(workTree), path) === "all";
+      if (!isIgnored && !isLeftBehind(checkedOut)) return true;
+      const record = `${spell("commit", { message: "MSG" })} -- ${shellPath(path)}`;
       warnings.push(
-        `the submodule ${quotePath(path)} is still at an earlier commit, which is not recorded. ` +
-          `Run git submodule update, or record it with ${spell("commit", { message: "MSG" })} -- ${
-            shellPath(path)
-          }`,
+        isIgnored
+          ? `left out the move of the submodule ${
+            quotePath(path)
+          } (ignore = all). If it is part of your change, run ${record}`
+          : `the submodule ${
+            quotePath(path)
+          } is still at an earlier commit, which is not recorded. ` +
+            `Run git submodule update, or record it with ${record}`,
       );
       return false;
     },
