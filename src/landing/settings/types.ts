@@ -28,6 +28,7 @@ export interface Check {
     readonly command: string;
     readonly inputs: readonly string[];
     readonly timeoutMs: number;
+    readonly cleanAfter?: boolean;
   };
   /** The ignored paths that may remain from earlier runs, if not the default. */
   readonly cache?: readonly string[];

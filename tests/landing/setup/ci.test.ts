@@ -154,7 +154,8 @@ test("the CI's commands are adapted to each ecosystem", async () => {
       [
         { Gemfile: "rubocop", Rakefile: "TestTask" },
         ["bundle exec rubocop", "bundle exec rake"],
-        "bundle install && bundle exec rubocop",
+        "(bundle check || bundle install)",
+        "bundle exec rubocop",
         "bundle exec rake test",
       ],
       [

@@ -56,7 +56,7 @@ test("tasks, scripts and runners are taken as the CI spells them", async () => {
       [node({}, "vitest"), "npx vitest run"],
       [
         { Gemfile: "", Rakefile: "task default: %i[spec rubocop]" },
-        "bundle install && bundle exec rake",
+        "(bundle check || bundle install)\nbundle exec rake",
       ],
     ]
   ) assert.equal((await plan(files, job(steps))).verify, steps.join("\n"));
@@ -124,7 +124,7 @@ test("the packages that a task uses are installed", async () => {
   const files = { ...GO, Makefile: "lint:\n\tcd web && npx eslint", "web/package.json": "{}" };
   assert.match(
     (await plan(files, job(["make lint"]))).settings.setup.run,
-    /^\(cd web && npm install/,
+    /^go mod download && \(cd web && npm install/,
   );
 });
 
@@ -324,7 +324,7 @@ test("a general task that init cannot read is left out", async () => {
     const [files, step, verify] of [
       [{ ...GO, "bin/ci": "#!/usr/bin/env ruby\nship" }, "bin/ci", "go test ./..."],
       [node({ test: "x" }, "nx"), "npx nx run-many -t ci", "npm test"],
-      [ruby, "bundle exec rake", "bundle install && bundle exec rake test"],
+      [ruby, "bundle exec rake", "(bundle check || bundle install)\nbundle exec rake test"],
     ]
   ) assert.equal((await plan(files, job([step]))).verify, verify);
 });

@@ -100,9 +100,9 @@ test("the tests of all packages follow their installs and linters", async () => 
     ...ci("npm test", "cd web && npm run lint && npm test"),
   });
   assert.deepEqual(planChecks(project, await readCi(project)).settingsWithProbes.verify, [
-    "npm ci --no-audit --no-fund --include=dev",
+    "npm run --if-present prepare",
     "cd web && npm run lint",
-    { run: "npm test", rerun: `npm ci --no-audit --no-fund --include=dev && npm test -- ${F}` },
+    { run: "npm test", rerun: `npm run --if-present prepare && npm test -- ${F}` },
     "cd web && npm test",
   ]);
 });

@@ -11,7 +11,10 @@ export function detectChecks(project: Project): string[] {
   return [...planChecks(project, NO_CI).standalone];
 }
 
-/** @param verifyCmd replaces the detected checks, but not their installs */
+/**
+ * These settings admit landers since 0.3, so their `setup` has only the installs that the checks cannot do without.
+ * @param verifyCmd replaces the detected checks, but not their installs
+ */
 export function detectSettings(project: Project, verifyCmd?: string): DetectedSettings {
-  return planChecks(project, NO_CI, verifyCmd).settings;
+  return planChecks(project, NO_CI, verifyCmd, { installsEarly: false }).settings;
 }

@@ -14,6 +14,7 @@ import {
   REWRITES,
   systemTestsIn,
 } from "./ecosystem.ts";
+import { mavenFetch } from "./maven-fetch.ts";
 
 export function cargo({ has, read }: Project): Package | null {
   if (!has("Cargo.toml")) return null;
@@ -94,6 +95,12 @@ export function go(files: Project): Package | null {
     return null;
   }
   return {
+    earlyInstall: () =>
+      files.has("vendor/modules.txt") ? undefined : {
+        run: "go mod download",
+        inputs: ["go.mod", "go.sum", "go.work", "go.work.sum"],
+        leavesNothing: true,
+      },
     test: "go test ./...",
     compile: "go build ./...",
     locks: { "go.sum": "go mod tidy" },
@@ -128,6 +135,7 @@ export function maven({ has, read, list }: Project): Package | null {
   const isStrict = list("src/test").length > 0 && !/<modules>|failsafe/.test(read("pom.xml"));
   const strict = isStrict ? ["-DfailIfNoTests"] : [];
   return {
+    earlyInstall: mavenFetch,
     test: [mvn, "test", ...strict].join(" "),
     compile: `${mvn} test-compile`,
     recognize([program = "", ...rest]) {
@@ -206,6 +214,16 @@ export function dotnet(files: Project): Package | null {
     ? { reason: "it targets another operating system" }
     : `${each("build")} && ${each("test --no-build")}`;
   return {
+    earlyInstall: () =>
+      needsWindows ? undefined : {
+        run: each("restore"),
+        inputs: [
+          "*.{cs,fs,vb}proj",
+          "*.{sln,slnx,props,targets}",
+          "[Nn]u[Gg]et.[Cc]onfig",
+          "packages.lock.json",
+        ],
+      },
     test,
     compile: needsWindows ? undefined : each("build"),
     recognize(words, folder) {

@@ -11,6 +11,11 @@ export type Ecosystem = (files: Project, ciCommands: readonly string[]) => Packa
 
 export interface Package {
   readonly install?: Install | undefined;
+  /**
+   * What `setup` can do for a package that has no `install`, or whose `install` has to be part of every run.
+   * @param commands the words of each call that the checks make to the ecosystem's programs
+   */
+  earlyInstall?(commands: readonly (readonly string[])[]): EarlyInstall | undefined;
   /** A command that the others need to run first, in the same shell. */
   readonly activate?: string | undefined;
   /** What makes a command of the user's find the installed programs. Null if the command sees to that itself. */
@@ -41,6 +46,18 @@ export interface Install {
   readonly run: string;
   /** Null if it has to be part of every run, for example because it also builds the project. */
   readonly inputs: readonly string[] | null;
+  /** It may generate a file among the sources, which the checks need. */
+  readonly writesSources?: boolean;
+}
+
+/** The checks must not need what it writes into the checkout, apart from the caches. */
+export interface EarlyInstall {
+  readonly run: string;
+  readonly inputs: readonly string[];
+  /** The commands that then take the place of `install` in every run. */
+  readonly repeat?: readonly string[] | undefined;
+  /** It writes nothing into the checkout. */
+  readonly leavesNothing?: boolean;
 }
 
 /** A command that would refuse good work. The reason is a clause, such as "it needs a browser". */

@@ -11,6 +11,7 @@ const task = z.union([
 ]);
 
 const manifestSchema = z.object({
+  name: z.catch(z.string(), ""),
   scripts: texts,
   tasks: z.catch(z.record(z.string(), z.catch(task, "")), {}),
   dependencies: texts,

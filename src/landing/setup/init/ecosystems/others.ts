@@ -36,6 +36,11 @@ export function deno(files: Project): Package | null {
   const testTask = task("test");
   const test = testTask && "run" in testTask ? testTask.run : hasTests ? "deno test -A" : NO_TESTS;
   return {
+    // Deno 2 writes these versions, and has this command. A package.json has an install of its own.
+    earlyInstall: () =>
+      /^\s*"version": *"[4-9]"/m.test(files.read("deno.lock")) && !files.has("package.json")
+        ? { run: "deno install", inputs: ["deno.json", "deno.jsonc", "deno.lock"] }
+        : undefined,
     test,
     locks: { "deno.lock": "deno install --frozen=false" },
     recognize(words, folder) {
@@ -70,6 +75,11 @@ export function ruby(files: Project): Package | null {
   return {
     // The gems may be outside the checkout, where nothing shows that they are still installed.
     install: { run: "bundle install", inputs: null },
+    earlyInstall: () => ({
+      run: "bundle install",
+      inputs: ["Gemfile", "Gemfile.lock", "*.gemspec", "/.bundle/config"],
+      repeat: ["(bundle check || bundle install)"],
+    }),
     test,
     cache: ["/vendor/bundle"],
     locks: { "Gemfile.lock": "bundle lock" },
