@@ -29,6 +29,8 @@ export interface SetupPlace {
 
 /** Variables that choose the tools or where they install, such as PATH, GEM_HOME, VIRTUAL_ENV and CONDA_PREFIX. */
 const TOOL_VARIABLE = /(PATH|HOME|ENV|PREFIX)$/;
+/** With these, a runner names the files of one job, as in GITHUB_ENV. They choose no tool. */
+const JOB_VARIABLE = /^(GITHUB|GITEA|FORGEJO)_/;
 const CLONE_VARIABLE = /AGENTQ_REPO|WEAVE_LAND_REPO/;
 
 export const ADDRESS_TRAIT = "the origin's address";
@@ -43,7 +45,9 @@ export function setupEnvironment(
   const namesClone = checks.some(({ command, rerun = "", setup }) =>
     [command, rerun, setup?.command ?? ""].some((one) => CLONE_VARIABLE.test(one))
   );
-  const variables = Object.keys(env).filter((name) => TOOL_VARIABLE.test(name)).sort();
+  const variables = Object.keys(env).filter((name) =>
+    TOOL_VARIABLE.test(name) && !JOB_VARIABLE.test(name)
+  ).sort();
   const machine = { "the user": digestOf(process.geteuid?.()), ...fileSystemOf(directory) };
   const traits: Traits = {
     ...machine,
