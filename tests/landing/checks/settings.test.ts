@@ -63,7 +63,7 @@ const installing = (more = "") => ({
   verify: [{ run: "cat node_modules/lock" }],
 });
 
-test("setup runs again only after a change of inputs, a failure or the loss of its cache", async () => {
+test("setup runs again only after a change of inputs or the loss of its cache", async () => {
   const { check, candidate, request, run, base } = await branch(installing("! grep -q bad lock"), {
     lock: "1",
   });
@@ -74,8 +74,16 @@ test("setup runs again only after a change of inputs, a failure or the loss of i
   const { failed, report } = (await run(wanted)).outcome;
   assert.equal(wanted.checks.find(({ id }) => id === failed.check).by, "branch");
   assert.match(report, /^setup\nthe setup in agentq.json exited 1/);
-  assert.equal((await check()).report, "setup\n1");
+  assert.equal((await check()).report, "1", "the earlier installation is back");
   assert.equal((await check(null, candidate(), { fresh: true })).report, "setup\n1");
+});
+
+test("an installation is put back without the tracked files that lay in its folder", async () => {
+  const { check, candidate } = await branch(installing("! grep -q bad lock"), { lock: "1" });
+  await check();
+  const failing = candidate({ lock: "bad", "node_modules/forced": "" });
+  assert.notEqual((await check(null, failing)).failed, null);
+  assert.equal((await check("ls node_modules")).report, "1\nlock");
 });
 
 test("a setup that writes outside the cache is never skipped", async () => {
