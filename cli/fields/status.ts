@@ -85,7 +85,8 @@ export const STATUS: Descriptions = {
   "hosted.jobs.name": "The job's name.",
   "hosted.jobs.state": "The job's state. A `blocked` job runs only if a person starts it.",
   "hosted.jobs.url": "The job's page.",
-  unfit: "Machines that leave a ticket to others, because a check fails there even without it.",
+  unfit:
+    "Machines that leave a ticket to others, because a check or the setup fails there even without it.",
   "unfit.machine": "The machine's name.",
   "unfit.ticket": "The ticket that it leaves to others.",
   "unfit.why": "What failed there.",

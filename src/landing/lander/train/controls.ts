@@ -13,6 +13,7 @@ import type { Choice, Chooser } from "./choice.ts";
 import {
   covers,
   type Fact,
+  failedInSetup,
   hasFailed,
   hasPassed,
   isRunning,
@@ -37,6 +38,8 @@ export function areConfirmed(failures: readonly Fact[], retries: number): boolea
 export interface Prior {
   /** The commit has passed the check, and nothing since gives a reason to doubt that. */
   readonly isTrusted: boolean;
+  /** The commit has landed with the check, so its setup can succeed. */
+  readonly hasLanded: boolean;
   /** The machine on which, by an earlier result, the commit fails the check. */
   readonly brokenOn: string | null;
   readonly retries: number;
@@ -44,11 +47,13 @@ export interface Prior {
 
 export function isBroken(
   controls: readonly Fact[],
-  { isTrusted, brokenOn, retries }: Prior,
+  { isTrusted, hasLanded, brokenOn, retries }: Prior,
 ): boolean {
   if (controls.some(hasPassed)) return false;
-  // Two machines may well lack the same program.
-  const failures = controls.filter((fact) => hasFailed(fact) && !lacksProgram(fact));
+  // Two machines may well lack the same program, or a registry.
+  const failures = controls.filter((fact) =>
+    hasFailed(fact) && !lacksProgram(fact) && !(hasLanded && failedInSetup(fact))
+  );
   const bySite = groupBy(failures, siteOf);
   if (isTrusted) return [...bySite.values()].filter((own) => areConfirmed(own, retries)).length > 1;
   if (brokenOn === null && !areConfirmed(failures, retries)) return false;

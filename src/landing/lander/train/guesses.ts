@@ -83,8 +83,10 @@ export function isRepeated(car: Car, own: readonly Fact[], all: readonly Fact[])
       run.machine === failure.machine && run.at >= failure.at &&
       (hasOutlived(run, failure) || hasPassed(run) && isControl(run))
     );
-  // Containers can share a port or a service.
-  const independent = failures.filter(({ verdict }) => !verdict!.hasPortError);
+  // Containers can share a port or a service, or lack the same registry.
+  const independent = failures.filter(({ verdict }) =>
+    !verdict!.hasPortError && !verdict!.isSetupFailure
+  );
   return new Set(independent.map(siteOf)).size > 1 ||
     failures.length > 1 && failures.some(isHealthySince);
 }

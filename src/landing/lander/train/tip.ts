@@ -65,7 +65,7 @@ function stateOfTip(
   if (failure.machine === HOST) return failsOnHost && !passes ? "broken" : null;
   // A ticket is blamed only on a base that passes.
   const isTrusted = brokenOn === null && (passes || failedLast);
-  if (isBroken(controls, { isTrusted, brokenOn, retries })) return "broken";
+  if (isBroken(controls, { isTrusted, hasLanded: passes, brokenOn, retries })) return "broken";
   return isTrusted || controls.some((fact) => fact.local && lacksProgram(fact)) ? null : "doubtful";
 }
 

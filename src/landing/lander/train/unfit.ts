@@ -1,7 +1,7 @@
 /**
  * Handles a ticket whose checks fail on this machine even without it. The machine leaves the ticket to other
  * machines. If none has tried for one lease ttl, the branch is blamed, or the ticket gets the result `land failed`
- * where a program is missing, so that the queue moves on. The checks are run again by each new call and at the end
+ * where a program is missing or the setup fails, so that the queue moves on. The checks are run again by each new call and at the end
  * of that wait, in case the machine has been repaired.
  */
 import { command } from "../../../advice/command.ts";
@@ -12,7 +12,7 @@ import { shellWord } from "../../../platform/process/shell-word.ts";
 import type { Control } from "../../queue/lease/control.ts";
 import { type Failure, failuresOf, type Finding, runsSince } from "./blame.ts";
 import { areConfirmed } from "./controls.ts";
-import { type Fact, hasFailed, lacksProgram } from "./facts.ts";
+import { type Fact, failedInSetup, hasFailed, lacksProgram } from "./facts.ts";
 import { isOpen, type Open, type Train } from "./train.ts";
 import { isControl } from "./run-kind.ts";
 import type { TipDoubt } from "./tip.ts";
@@ -21,6 +21,8 @@ import { hostOfMachine } from "../../checks/runs/machine-name.ts";
 
 /** A machine that seems to be the only one waits just long enough for an idle lander's next poll. */
 const LONE_WAIT_MS = 10_000;
+
+const OLD_IMAGE = "If this machine has no registry, its image is out of date";
 
 export type Unfit =
   | { readonly state: "retry" }
@@ -60,6 +62,21 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
   if (step === "retry") return { state: "retry" };
   const report = found.failure.local?.report ?? "";
   const why = whyUnfit(found, report);
+  if (found.cannotInstall) {
+    if (step === "waiting") {
+      return { state: "waiting", why: `${why}. ${OLD_IMAGE}` };
+    }
+    const hint = advice`${OLD_IMAGE}. Run ${
+      command("warm")
+    } while it can reach its registry, or run ${
+      command("land")
+    } on a machine that can. Then submit again.`;
+    const message = `${why}, and no other machine has run the checks\n${report}`;
+    return {
+      state: "expired",
+      error: new AgentqError("command-not-started", message, hintOf(hint)),
+    };
+  }
   if (step === "waiting") {
     return {
       state: "waiting",
@@ -115,8 +132,14 @@ function nextStep(
   return newest.at < createdAt ? "retry" : "waiting";
 }
 
-export function whyUnfit({ failure, check }: Failure, report: string): string {
-  const command = shellWord(check.command.slice(0, 200));
+export function whyUnfit(
+  { failure, check, cannotInstall }: Failure & Pick<Finding, "cannotInstall">,
+  report: string,
+): string {
+  // The check of a sketch has only the command that failed.
+  const command = cannotInstall || failedInSetup(failure)
+    ? `the setup ${shellWord((check.setup ?? check).command.slice(0, 200))}`
+    : shellWord(check.command.slice(0, 200));
   const machine = hostOfMachine(failure.machine);
   if (!lacksProgram(failure)) return `${command} fails on ${machine} even without the ticket`;
   const named = /([^\s:]+): (?:command )?(?:not found|Permission denied)/.exec(report)?.[1];
