@@ -53,8 +53,16 @@ export function recentAfter(before: Recent, result: Result): Recent {
   };
 }
 
-/** A probe's limit may have come from a guess at the length of a run, so it is judged again by the measured one. */
-function slowRerunsAfter({ slowReruns = [] }: Recent, { agentq }: Result, runMs: number): string[] {
+/**
+ * A probe's limit may have come from a guess at the length of a run, so it is judged again by the measured one.
+ * A refused ticket's test may have hung, which says nothing about `rerun`.
+ */
+function slowRerunsAfter(
+  { slowReruns = [] }: Recent,
+  { agentq, landed }: Result,
+  runMs: number,
+): string[] {
+  if (!landed) return slowReruns;
   const added = (agentq?.probes ?? [])
     .filter(({ earlyMs = 0 }) => runMs > 0 && earlyMs > runMs * EARLY_SHARE)
     .flatMap(({ slowRerun }) => slowRerun ?? []);

@@ -141,8 +141,10 @@ test("a slow early probe ends at a third of a check, and no machine makes anothe
   assert.deepEqual(await land("third", ["e.test.js", "f"], COMMAND), [10_000, "whole"]);
 });
 
-test("a slow rerun is remembered for good, unless the probe's limit was too short a guess", () => {
-  const result = { agentq: { probes: [{ earlyMs: 7000, slowRerun: "slow" }] } };
+test("a slow rerun is remembered for good, unless its ticket was refused or its limit too short a guess", () => {
+  const result = { landed: "tip", agentq: { probes: [{ earlyMs: 7000, slowRerun: "slow" }] } };
+  const refused = { ...result, landed: null };
+  assert.equal(recentAfter({ runMs: 21_000, failureRate: 0 }, refused).slowReruns, undefined);
   const after = (runMs) => recentAfter({ runMs, failureRate: 0 }, result);
   assert.deepEqual([0, 300_000].map((runMs) => after(runMs).slowReruns), [undefined, undefined]);
   let recent = after(21_000);
