@@ -121,6 +121,16 @@ test("every kind of clone finds dev while main has no settings", () =>
     assert.deepEqual(filesOf(origin, "dev"), ["one", "own", "two", "unreleased"]);
   }));
 
+test("the resolution of a conflict with a ticket ahead goes to that ticket's branch", () =>
+  withWorld(async ({ ada, ben, origin }) => {
+    const submit = "agentq submit -m Mode --background --jobs 0 --branch next";
+    await ada(`git push origin main:next; echo fast > mode; ${submit}`);
+    const offer = await ben(`git fetch; echo safe > mode; ${submit}`);
+    const next = printed(await ben(printed(offer, "NEXT")), "Then run");
+    await ben(`echo both > mode; ${next}; agentq wait`);
+    assert.deepEqual([git(origin, "show", "next:mode"), filesOf(origin, "main")], ["both", []]);
+  }));
+
 test("a clone that has not seen the team move follows it, and a missing branch stops the change", () =>
   withWorld(async ({ ada, ben, origin }) => {
     const name = `sed -i 's/^{/{ "branch": "dev",/' agentq.json; save Move`;

@@ -8,6 +8,7 @@ import { labelOf } from "../../clone/tasks/naming.ts";
 import { continuesReopened } from "../../clone/tasks/reopened.ts";
 import { isOpen, lastTicket, type Task } from "../../clone/tasks/task.ts";
 import { lastSeenTip } from "../../clone/working-copy/switch/lines.ts";
+import { readNotes } from "../../clone/working-copy/switch/notes.ts";
 import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import type { QueueFacts } from "./choose-queue.ts";
 import type { Context } from "./context.ts";
@@ -64,7 +65,12 @@ export function continuedTask(
     isElsewhere(task) && isHeld(task) &&
     (lastTicket(task).reason !== null || rewritten.has(task.head)) &&
     !tasks.some((other) => other.isDefault && isHeld(other) && holds(clone, other.head, task.head));
+  // A task stays queued while `reopen --with` has its merge with a ticket ahead checked out.
+  const { task: resolved, resolving } = readNotes(clone).detour ?? {};
+  const isResolution = resolving && holds(clone, commit, resolving.ours) &&
+    parents.some((one) => holds(clone, one, resolving.theirs));
   const task = tasks.find(({ name }) => name === named) ?? reopenedTask(context) ??
+    tasks.find(({ name }) => isResolution && name === resolved) ??
     tasks.find(isContinued);
   return task && isElsewhere(task) ? { label: labelOf(task), branch: task.branch! } : undefined;
 }
