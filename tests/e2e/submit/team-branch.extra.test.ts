@@ -127,8 +127,11 @@ test("the resolution of a conflict with a ticket ahead goes to that ticket's bra
     await ada(`git push origin main:next; echo fast > mode; ${submit}`);
     const offer = await ben(`git fetch; echo safe > mode; ${submit}`);
     const next = printed(await ben(printed(offer, "NEXT")), "Then run");
-    await ben(`echo both > mode; ${next}; agentq wait`);
-    assert.deepEqual([git(origin, "show", "next:mode"), filesOf(origin, "main")], ["both", []]);
+    await ben(`echo fast safe > mode; ${next}; agentq wait`);
+    assert.deepEqual([git(origin, "show", "next:mode"), filesOf(origin, "main")], [
+      "fast safe",
+      [],
+    ]);
   }));
 
 test("a clone that has not seen the team move follows it, and a missing branch stops the change", () =>
