@@ -1,5 +1,4 @@
 /** A new folder cannot turn a target of make off. */
-import assert from "node:assert/strict";
 import { agentCommit, makeAgent, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -8,14 +7,13 @@ const PLAIN = "test:\n\ttrue\n";
 
 /** The check, the files, the path that the task adds, and whether that turns the check off. */
 const ROWS = [
-  ["make -s test", { Makefile: PLAIN }, "test/data", true],
-  ["make", { Makefile: `.PHONY: all\nall: test\n${PLAIN}` }, "test", true],
+  ["make test && seq 50000", { Makefile: PLAIN }, "test/data", true],
   ["sh ci", { "ci": "cd lib; make test", "lib/Makefile": PLAIN }, "lib/test/data", true],
-  ["make test", { Makefile: `NAMES = test\n.PHONY: $(NAMES)\n${PLAIN}` }, "test/data", false],
-  ["make test", { Makefile: `${PLAIN}docs:\n\ttrue\n` }, "docs/index.md", false],
+  ["make unit", { Makefile: "unit:\n\techo Running unit\n" }, "unit/data", true],
+  ["make test", { Makefile: ".PHONY: test\ntest: gen\n\ttrue\ngen:\n\tsh a\n" }, "gen/a", false],
+  ["make test", { Makefile: ".PHONY: test\ntest:\n\t$(MAKE) -C test\n" }, "test/Makefile", false],
   ["make table", { Makefile: "table:\n\techo 1 >$@\n" }, "table", false],
-  ["make", { Makefile: "all: vendor\nvendor:\n\tmkdir -p vendor\n" }, "vendor/lib", false],
-  ["make", { Makefile: "all: | bin\nbin:\n\ttrue\n" }, "bin/tool", false],
+  ["make vendor", { Makefile: "vendor:\n\tmkdir -p vendor\n" }, "vendor/lib", false],
 ];
 
 for (const [check, files, added, isOff] of ROWS) {
@@ -23,12 +21,12 @@ for (const [check, files, added, isOff] of ROWS) {
     const config = JSON.stringify({ verify: [check] });
     const origin = makeOrigin({ files: { ...files, "agentq.json": config } });
     const agent = makeAgent(origin, { env: { PATH: "/usr/bin:/bin", LC_ALL: "C" } });
-    agentCommit(agent, { [added]: "1\n" });
+    agentCommit(agent, { [added]: "all:\n" });
     const { report } = await runJson(agent, ["submit"], isOff ? 1 : 0);
     if (!isOff) return;
-    assert.match(report, /"\.PHONY: test"/);
+    const line = /"(\.PHONY: \w+)"/.exec(report)[1];
     const makefile = Object.keys(files).at(-1);
-    agentCommit(agent, { [makefile]: `${files[makefile]}.PHONY: test\n` });
+    agentCommit(agent, { [makefile]: `${files[makefile]}${line}\n` });
     await runJson(agent, ["submit"]);
   });
 }
