@@ -1,4 +1,4 @@
-/** The lower of two stacked branches is amended to drop a file, and lands. The upper one still has the old commit. */
+/** The lower of two stacked branches is amended to drop a file. The upper one still has the old commit. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { withWorld } from "../submit/world.ts";
@@ -47,7 +47,9 @@ for (const [name, [method, script]] of Object.entries(STOPPED)) {
       const sentence = /"Library" was replaced by an amended version that has landed/;
       const text = await ada("agentq submit", 1);
       assert.match(text, sentence);
-      assert.match(await ada(/Run (agentq sync),/.exec(text)[1]), sentence);
+      const synced = await ada(/Run (agentq sync),/.exec(text)[1]);
+      assert.match(synced, sentence);
+      assert.match(synced, /changes to debug are left out/);
       await ada("agentq submit");
       assert.deepEqual(files(), ["lib", "page"]);
     }));
@@ -59,7 +61,36 @@ test("the hint's other command lands the dropped file on purpose", () =>
     assert.deepEqual(files(), ["debug", "lib", "page"]);
   }));
 
+test("the command that sync prints brings the dropped file back", () =>
+  story("squash", `${AMEND}; ${LAND}; ${UPPER}`, async ({ ada, files }) => {
+    const command = /bring them back, run (.*)/.exec(await ada("agentq sync"))[1];
+    await ada(`mkdir sub; (cd sub; ${command}); agentq submit -m Page`);
+    assert.deepEqual(files(), ["debug", "lib", "page"]);
+  }));
+
+const ANSWERS = {
+  "amended version": ["lib", "page"],
+  "after all": ["debug", "lib", "page"],
+};
+for (const [answer, expected] of Object.entries(ANSWERS)) {
+  test(`an upper branch that goes first gets a question, and "${answer}" works`, () =>
+    story("squash", `${AMEND}; ${UPPER}`, async ({ ada, files }) => {
+      const text = await ada("agentq submit", 1);
+      assert.match(text, /"Library".* changes to debug/);
+      await ada(new RegExp(`${answer}, run (.*)`).exec(text)[1]);
+      assert.deepEqual(files(), expected);
+    }));
+}
+
 const UNSTOPPED = {
+  "an amend that only added a file, and has not landed": [
+    `touch more; git add more; git commit --amend --no-edit; ${UPPER}`,
+    ["debug", "lib", "page"],
+  ],
+  "an amend that another worktree has undone": [
+    `${UPPER}; git worktree add ~/lower lower; (cd ~/lower; ${AMEND}; git reset --hard old)`,
+    ["debug", "lib", "page"],
+  ],
   "an amend of the message": [
     `git commit --amend -m Lib; ${LAND}; ${UPPER}`,
     ["debug", "lib", "page"],

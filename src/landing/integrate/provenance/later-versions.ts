@@ -16,8 +16,11 @@ import {
 import { readReflog } from "../../../git/refs/reflog.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
+import { mergeTrees } from "../../../merge/merge-trees.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
 import { groupBy } from "../../../platform/group-by.ts";
-import { hasCommit, parentsOf, summaryOf } from "./commits.ts";
+import { hasCommit, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import { newCommits } from "./landed.ts";
 import { sourceOf } from "./originals.ts";
 import { otherWorktreeReflogs, recentBranchReflogs, type Reflog } from "./other-reflogs.ts";
@@ -118,4 +121,13 @@ function isUndone(objects: CommitReader, { old, new: made }: Rewrite, log: Reflo
       hasCommit(objects, from) && isAncestor(objects, old, from);
     return isReturn && isLater && !isFromAbove;
   });
+}
+
+/** The files in which `version` lacks a change that `old` makes. @throws `object-missing` */
+export function droppedPaths(objects: CommitReader, old: Oid, version: Oid): string[] {
+  const scratch = overlay(objects);
+  const [ours, theirs] = [summaryOf(objects, version).tree, summaryOf(objects, old).tree];
+  const { tree, stages } = mergeTrees(scratch, treeBefore(objects, old), ours, theirs, {});
+  const changes = [...treePaths(scratch).differences(ours, tree), ...stages];
+  return [...new Set(changes.map(({ path }) => path))].sort();
 }

@@ -47,7 +47,7 @@ export function describeCommits(commits: readonly Classified[], kinds: readonly 
     const title = kind === "removed" ? "" : ` ${JSON.stringify(subject.slice(0, MAX_SUBJECT))}`;
     const owner = typeof ticket === "number" ? `ticket ${ticket}` : "an earlier submission";
     let predicate = PREDICATES[kind] ?? `belongs to ${owner}, which is still waiting`;
-    if (commit.isReplaced) predicate = "was replaced by an amended version that has landed";
+    if (commit.replacement) predicate = "was replaced by an amended version that has landed";
     if (commit.isUnproven) predicate = "resembles a commit that was removed from the branch";
     const fate = isOriginalReverted ? " and was then reverted" : "";
     return `commit ${oid.slice(0, 12)}${title} ${predicate}${fate}`;

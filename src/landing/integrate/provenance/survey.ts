@@ -85,7 +85,9 @@ export interface Classified extends Classification {
   /** It is new, but without the reflog it would be taken for a copy. */
   readonly looksLikeCopy?: boolean | undefined;
   /** It did not land itself. An amend replaced it, and that version landed. */
-  readonly isReplaced?: boolean | undefined;
+  readonly replacement?: { readonly old: Oid; readonly landed: Oid } | undefined;
+  /** The versions that amends on other branches have made of it, oldest first. */
+  readonly amendedAs?: readonly Oid[] | undefined;
   /** The landing of its original was reverted. */
   readonly isOriginalReverted?: boolean | undefined;
 }
@@ -266,6 +268,9 @@ export async function survey(
       const commit = describe(oid, facts);
       const { kind, original } = commit;
       const landing = original && known.landingOf(original);
+      const old = original === undefined
+        ? undefined
+        : [oid, original].find((one) => replacements.has(one));
       const withoutReflog = { isPicked: false, isRewritten: isRewritten(summaryOf(objects, oid)) };
       const dropped = recommits.filter((one) => versionsOf(oid).includes(one.new))
         .flatMap(({ squashed = [] }) => squashed);
@@ -281,7 +286,8 @@ export async function survey(
         isUnproven: gone !== undefined && !isGone(gone),
         isOnOriginal: original !== undefined && isAncestor(objects, original, oid),
         looksLikeCopy: kind === "new" && classify({ ...facts, ...withoutReflog }).kind !== "new",
-        isReplaced: original !== undefined && (replacements.has(oid) || replacements.has(original)),
+        replacement: old === undefined ? undefined : { old, landed: replacements.get(old)! },
+        amendedAs: amended.find(([one]) => versionsOf(oid).includes(one))?.[1],
         isOriginalReverted: landing !== undefined && revertOf(objects, tip, landing) !== null,
       };
     });

@@ -6,15 +6,17 @@ import type { CommitReader } from "../../../../git/history/history.ts";
 import { expandTree } from "../../../../git/index/tree-leaves.ts";
 import { parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
 import { storeTree } from "../../../../git/objects/tree-store.ts";
+import { listPaths, shellPath } from "../../../../git/paths/path-quote.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
-import { pathText } from "../../../../merge/state.ts";
+import { byteString, pathText } from "../../../../merge/state.ts";
 import { byNameAt } from "../../../integrate/by-name.ts";
 import { parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { headersFor } from "../../../integrate/provenance/headers.ts";
+import { droppedPaths } from "../../../integrate/provenance/later-versions.ts";
 import { describeCommits, FOREIGN } from "../../../integrate/provenance/objection.ts";
 import { type Replay, replay, type Step } from "../../../integrate/provenance/replay.ts";
 import type { Classified, Provenance } from "../../../integrate/provenance/survey.ts";
@@ -26,6 +28,7 @@ import { leaveConflict } from "./conflict.ts";
 import type { WaitingStack } from "./waiting-stack.ts";
 
 export const BACKUP_REFS = "refs/agentq-discarded/";
+const MAX_NAMED = 20;
 const REFLOG_PREFIX = "sync: rebuilding on ";
 
 export const needsRebuild = ({ commits }: Provenance): boolean =>
@@ -58,6 +61,7 @@ export async function rebuild(
   const finished = { ...replayed, steps: clean ? steps : steps.slice(0, -1) };
   const commit = await commitSteps(repository, finished, onto, signal);
 
+  const losses = commits.flatMap((one) => describeLoss(repository, objects, one));
   const saved = BACKUP_REFS + head.slice(0, 12);
   updateRef(repository, { ref: saved, new: head });
   const findUnignored = watchIgnored(
@@ -79,7 +83,7 @@ export async function rebuild(
     one.parts?.dropped.map((oid) => ({ ...one, oid, subject: summaryOf(objects, oid).subject })) ??
       one
   );
-  const warnings = [...describeCommits(listed, FOREIGN), ...notes];
+  const warnings = [...describeCommits(listed, FOREIGN), ...losses, ...notes];
   const result = { saved, warnings, ...(stack && { onTicket: stack.ticket }) };
   if (clean) return { outcome: "rebuilt", ...result };
   const conflicts = replayed.conflicts.map((one) => ({
@@ -87,6 +91,26 @@ export async function rebuild(
     message: one.message,
   }));
   return { outcome: "conflict", merging: true, conflicts, ...result };
+}
+
+/** An amend may have split the commit, and then the rest is still wanted. */
+function describeLoss(
+  { workTree }: Repository,
+  objects: CommitReader,
+  { replacement }: Classified,
+): string[] {
+  if (replacement === undefined) return [];
+  const paths = droppedPaths(objects, replacement.old, replacement.landed);
+  if (paths.length === 0) return [];
+  const id = replacement.old.slice(0, 12);
+  const git = `git -C ${shellPath(byteString(workTree!))} --literal-pathspecs`;
+  const only = paths.length > MAX_NAMED ? "" : ` -- ${paths.map(shellPath).join(" ")}`;
+  return [
+    `the amended version differs from ${id}, whose changes to ${
+      listPaths(paths, { limit: MAX_NAMED })
+    } are left out. ` +
+    `Only if you need to bring them back, run ${git} diff-tree -p --binary ${id}${only} | ${git} apply --3way`,
+  ];
 }
 
 /**

@@ -1,0 +1,63 @@
+/** Asks before an upper branch lands what an amend, which has not landed yet, took out of the branch below it. */
+import { spell } from "../../../../advice/spell.ts";
+import { AgentqError } from "../../../../errors.ts";
+import type { CommitReader } from "../../../../git/history/history.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../../git/types.ts";
+import { pathText } from "../../../../merge/state.ts";
+import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
+import { quoteTitle } from "../../../clone/tasks/naming.ts";
+import { isInQueue, isOpen, taskState } from "../../../clone/tasks/task.ts";
+import { shortIds } from "../../../integrate/earlier-work.ts";
+import { droppedPaths } from "../../../integrate/provenance/later-versions.ts";
+import { otherWorktreeReflogs } from "../../../integrate/provenance/other-reflogs.ts";
+import type { Classified } from "../../../integrate/provenance/survey.ts";
+import { tasksOf } from "../../call/tasks.ts";
+import { contains } from "./clone-view.ts";
+import type { Admission } from "./types.ts";
+
+/** `try` only warns. @throws `earlier-work`, `object-missing` */
+export function assertNotAmended(
+  { context, place, command, hasWithdrawn, isRequeue, replace, after, warn }: Admission,
+  objects: CommitReader,
+  commits: readonly Classified[],
+  request: SubmitRequest,
+): void {
+  const amended = commits.filter(({ kind, amendedAs }) => kind === "new" && amendedAs);
+  if (amended.length === 0 || hasWithdrawn || isRequeue) return;
+  const clone = context.repository();
+  const tasks = tasksOf(context).list().filter((task) => isInQueue(task, place) && isOpen(task));
+  const included = [request, ...tasks.map(({ flags }) => flags)].flatMap((one) =>
+    one.includes ?? []
+  );
+  const waiting = tasks.filter((task) => taskState(task) === "waiting").map(({ head }) => head);
+  // An amend that none of these holds has been given up.
+  const heads = [
+    ...clone.refs.list("refs/heads/").map(({ oid }) => oid),
+    ...otherWorktreeReflogs(clone).flatMap(([last]) => last?.new ?? []),
+    ...tasks.map(({ head }) => head),
+  ];
+  const isIn = (tips: readonly Oid[], oid: Oid): boolean =>
+    tips.some((tip) => contains(context, tip, oid));
+  for (const { oid, subject, amendedAs } of amended) {
+    const version = amendedAs!.findLast((one) => isIn(heads, one));
+    if (version === undefined || isIn([...included, ...waiting], oid)) continue;
+    const paths = droppedPaths(objects, oid, version);
+    if (paths.length === 0) continue;
+    const [old, onto] = shortIds([oid, version]);
+    const fact = `commit ${old} ${quoteTitle(subject)} was amended on another branch, ` +
+      `and the amended version ${onto} lacks some of its changes to ${listPaths(paths)}`;
+    if (command === "try") return warn(`submit will ask, because ${fact}`);
+    const head = clone.head().oid;
+    const flags = { ...submitFlags(request, head), replace, after };
+    const include = spell("submit", flags, { include: shortIds([...request.includes ?? [], oid]) });
+    const branch = head === request.candidate ? "" : ` ${request.candidate}`;
+    const rebase = `git rebase --rebase-merges --onto ${onto} ${old}${branch} && ` +
+      spell("submit", flags, { candidate: null });
+    throw new AgentqError("earlier-work", `nothing was queued: ${fact}`, {
+      hint: `To land your work with the amended version, run ${rebase}\n` +
+        `Only if what the amend took out should land after all, run ${include}`,
+      details: { commits: [oid], paths: paths.map(pathText), command: rebase, include },
+    });
+  }
+}
