@@ -1,35 +1,45 @@
 /** Before `wait` says that all work has landed, this makes each landing news again that somebody else has reverted. */
+import type { Oid } from "../../../../../git/types.ts";
+import { isChangelog } from "../../../../../merge/names/changelog.ts";
 import { groupBy } from "../../../../../platform/group-by.ts";
+import { holds, isMerge, orElse } from "../../../../clone/tasks/holdings.ts";
+import { describeTask } from "../../../../clone/tasks/naming.ts";
 import { firstUnreadTicket, isWatched } from "../../../../clone/tasks/revert-watch.ts";
 import type { Result } from "../../../../clone/tasks/task-event.ts";
-import { lastTicket, type Task } from "../../../../clone/tasks/task.ts";
+import { lastTicket, type Task, taskState } from "../../../../clone/tasks/task.ts";
+import { listedPathsOf } from "../../../../integrate/provenance/commits.ts";
+import type { ResultDocument } from "../../../../reports/documents/schemas.ts";
 import type { Call } from "../../../call/options.ts";
 import { openSession } from "../../../call/session.ts";
 import { tasksOf } from "../../../call/tasks.ts";
 import { callOn, ownTasks, queueKey } from "../find.ts";
 import { unlessUnreadable, unreportedReverts } from "../reverted.ts";
 import type { Survey } from "../survey.ts";
-import { msLeft, type WaitState } from "./observe.ts";
+import type { WaitState } from "./observe.ts";
 
 /** A `wait` with nothing else to do must not hang on an origin that does not answer. */
-const CONNECT_MS = { least: 2000, most: 10_000 };
+const CONNECT_MS = 2000;
 
 /** Returns whether it has found any. */
 export async function noteReverts(state: WaitState): Promise<boolean> {
   let hasNews = false;
+  const silentUrls = new Set<string>();
   for (const tasks of groupBy(ownTasks(state.context).filter(isWatched), queueKey).values()) {
-    if (await unlessUnreadable(state.context, () => searchQueue(state, tasks))) hasNews = true;
+    const { url } = tasks.at(-1)!;
+    if (silentUrls.has(url)) continue;
+    const found = await unlessUnreadable(state.context, () => searchQueue(state, tasks));
+    if (found === "silent") silentUrls.add(url);
+    else if (found) hasNews = true;
   }
   return hasNews;
 }
 
-async function searchQueue(state: WaitState, tasks: Task[]): Promise<boolean> {
+async function searchQueue(state: WaitState, tasks: Task[]): Promise<boolean | "silent"> {
   const { context, round } = state;
-  const patience = Math.min(Math.max(msLeft(state), CONNECT_MS.least), CONNECT_MS.most);
   const newest = tasks.at(-1)!;
   const opened = round.surveys.find(({ address }) => queueKey(address) === queueKey(newest)) ??
-    await connect(context as Call<unknown>, newest, patience);
-  if (opened === null) return false;
+    await connect(context as Call<unknown>, newest);
+  if (opened === null) return "silent";
   const { call, session } = opened;
   const note = (task: Task, result: Result): Promise<unknown> =>
     tasksOf(context).record(task.name, { kind: "result-read", key: lastTicket(task), result });
@@ -46,10 +56,9 @@ async function searchQueue(state: WaitState, tasks: Task[]): Promise<boolean> {
 async function connect(
   context: Call<unknown>,
   task: Task,
-  timeoutMs: number,
 ): Promise<Pick<Survey, "call" | "session"> | null> {
   const late = new AbortController();
-  const timer = setTimeout(() => late.abort(), timeoutMs);
+  const timer = setTimeout(() => late.abort(), CONNECT_MS);
   const signal = AbortSignal.any([context.signal, late.signal]);
   const call = callOn<unknown>(Object.create(context, { signal: { value: signal } }), task);
   call.onlyReads = true;
@@ -61,4 +70,31 @@ async function connect(
   } finally {
     clearTimeout(timer);
   }
+}
+
+/** Only warns of a revert if one of this worktree's tasks is built on it, and changes one of its files. */
+export function warnIfBuiltOn(
+  context: Call<unknown>,
+  { undone, number, ticket }: ResultDocument,
+): boolean {
+  const revert = undone?.commit;
+  if (!revert || context.repositoryOrNull() === null) return false;
+  const clone = context.repository();
+  // Unrelated tasks share a changelog.
+  const pathsOf = (oid: Oid): string[] =>
+    orElse([], () => listedPathsOf(clone.objects, oid)).filter((path) => !isChangelog(path));
+  const reverted = new Set(pathsOf(revert));
+  const isAnswer = (oid: Oid): boolean =>
+    !isMerge(clone, oid) && pathsOf(oid).some((path) => reverted.has(path)) &&
+    holds(clone, oid, revert);
+  const later = ownTasks(context).findLast((task) =>
+    taskState(task) !== "given-up" && task.commits.some(isAnswer)
+  );
+  if (later === undefined) return false;
+  context.progress.warn(
+    `task ${number ?? ticket} was reverted, and ${
+      describeTask(later)
+    } has since changed the same files. ${undone.why ?? ""}`.trimEnd(),
+  );
+  return true;
 }
