@@ -31,13 +31,19 @@ function withLink({ isIgnored }) {
   return { origin, agent, landed, isTargetIntact };
 }
 
-scenario("the files behind an ignored link count as unchanged", async () => {
-  const { agent, landed } = withLink({ isIgnored: true });
+scenario("the files behind an ignored link count as unchanged until they are removed", async () => {
+  const { agent, landed, isTargetIntact } = withLink({ isIgnored: true });
   const { status, stderr } = await run(agent, ["submit", "-m", "Work"]);
   assert.equal(status, 0, stderr);
   assert.match(stderr, /count as unchanged, because an ignored link/);
   assert.equal(landed(), [...FILES, "work"].join("\n"));
   await runJson(agent, ["wait"]);
+
+  const [, remove, message] = /branch, run (git .*) && agentq submit -m '(.*)'/.exec(stderr);
+  execFileSync("sh", ["-c", remove], { cwd: join(agent.dir, "tools") });
+  await runJson(agent, ["submit", "-m", message]);
+  assert.equal(landed(), "work");
+  assert.ok(isTargetIntact());
 });
 
 scenario("the guard stops a committed link, and scrub restores the files", async () => {
