@@ -10,9 +10,10 @@ const SETTINGS = { ...PLAIN, requires: "0.9", stopsOldLanders: true, parallel: 8
 const NAMES_PERMISSION = /write access to Workflows \(for a classic token, the workflow scope\)/;
 
 /** Ticket 0 changes a workflow. The lander `wide` may push that, and `narrow` may not. */
-async function queued(settings, behind) {
+async function queued(settings, behind, urgent) {
   const fleet = createFleet(1, settings);
-  for (const file of ["workflow", ...behind]) await fleet.run(fleet.submit("m", file));
+  await fleet.run(fleet.submit("m", "workflow", { urgent }));
+  for (const file of behind) await fleet.run(fleet.submit("m", file));
   const hasWorkflow = (commit) => fleet.objects.files(commit).includes("workflow");
   fleet.fake.interference.push = (updates, who) =>
     who === "narrow" && updates.some((one) => one.ref === BRANCH && hasWorkflow(one.new))
@@ -32,17 +33,7 @@ async function queued(settings, behind) {
   }
   const machines = { narrow: fleet.machine("narrow"), wide: fleet.machine("wide") };
 
-  /** Waits for a ticket, and tries again after each refused push, as its hint says. */
-  return async (who, ticket) => {
-    for (let tries = 1;; tries++) {
-      try {
-        return (await fleet.run(fleet.wait(who, machines[who], ticket))).message;
-      } catch (error) {
-        if (error.code !== "push-refused" || tries === 3) throw error;
-        assert.match(error.hint, NAMES_PERMISSION);
-      }
-    }
-  };
+  return async (who, ticket) => (await fleet.run(fleet.wait(who, machines[who], ticket))).message;
 }
 
 test("the ticket stays queued for a lander that may push it, while others go ahead", async () => {
@@ -53,16 +44,17 @@ test("the ticket stays queued for a lander that may push it, while others go ahe
 });
 
 for (
-  const [name, settings, behind] of [
+  const [name, settings, behind, urgent] of [
     ["tickets can overtake", SETTINGS, ["a", "b", "c", "d"]],
+    ["it is urgent", SETTINGS, ["a", "b", "c", "d"], true],
     ["the settings are plain", PLAIN, ["a"]],
     ["the host runs the checks", { ...SETTINGS, hosted: { host: "github", checks: ["ci"] } }, [
       "a",
     ]],
   ]
 ) {
-  test(`a ticket that nobody may push blocks no other where ${name}`, async () => {
-    const wait = await queued(settings, behind);
+  test(`a ticket that nobody may push fails no other's wait where ${name}`, async () => {
+    const wait = await queued(settings, behind, urgent);
     for (let ticket = 1; ticket <= behind.length; ticket++) {
       assert.equal((await wait("narrow", ticket)).reason, "landed");
     }
