@@ -31,7 +31,8 @@ export const TASK_STATUS: Descriptions = {
   reservedUntil: "Until when `reopen --next` leaves it alone, in milliseconds since 1970.",
   takeovers: "How often it was taken over, as its claim records.",
   command: "The command that moves it on, if there is one.",
-  ended: "Set if it was cancelled or reverted.",
+  ended:
+    "Set if it was cancelled or reverted. For a `refused` task, it is the request for changes.",
   "ended.by": "Who cancelled it, or the author of the revert.",
   "ended.reason": "The reason given for the cancellation, or the title of the revert.",
   "ended.at": "When it was cancelled or the revert landed, in milliseconds since 1970.",

@@ -23,7 +23,7 @@ scenario("an approved change lands, and findings reach the author", async () => 
       `Changes requested: --keep the column ${"é".repeat(231)}`,
     );
   });
-  assert.deepEqual((await ada.tasks()).map(({ state }) => state), ["landed", "cancelled"]);
+  assert.deepEqual((await ada.tasks()).map(({ state }) => state), ["landed", "refused"]);
   assert.match(git(origin, "log", "-1", "main"), /Agentq-Approved-By: bot/);
   const { patch } = JSON.parse(fs.readFileSync(join(bot.home, "Good.1"), "utf8"));
   assert.ok(patch.includes(`\n+${text}\n`), patch);

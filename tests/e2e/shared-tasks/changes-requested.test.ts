@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
-import { hintAfter, SUBMIT } from "./steps.ts";
+import { hintAfter, needsIn, SUBMIT } from "./steps.ts";
 
 const story = (name, body) => scenario(name, () => withWorld(body));
 const REVIEW = `sed -i 's|{|{"review": ["/db"],|;T;:a;n;ba' agentq.json
@@ -34,6 +34,8 @@ story(
     await ada(`save One one; ${SUBMIT} --key job`);
     await ben(requestChanges(0));
     assert.equal((await ada.json("wait")).command, "agentq reopen 0");
+    const repeat = "git reset -q --soft origin/main; git commit -qm One -m Again";
+    assert.match(await ada(`${repeat}; agentq submit --key job`, 1), /must not land as it is/);
     await ada("echo more >> one; agentq submit -m One --key job; agentq wait");
     assert.deepEqual(titles(), ["One"]);
   },
@@ -67,13 +69,48 @@ story("only after reopen can a resolution be the change", async ({ ada, ben, tit
   assert.deepEqual(titles(), ["Two", "One"]);
 });
 
-story("a clone that takes the task over gets the findings", async ({ ada, ben, titles }) => {
-  await ada(`save One one; ${SUBMIT}`);
-  await ben(`${requestChanges(0)}; save Two two; agentq submit`);
-  assert.match(await ben("agentq reopen 0"), /Add an index/);
+story("the task is open for every clone, and comes with its findings", async (world) => {
+  const { ada, ben, titles } = world;
+  await ada(`save One one; ${SUBMIT}; ${requestChanges(0)}`);
+  assert.equal((await ada.json("wait")).command, "agentq reopen 0");
+  await ben("save Two two; agentq submit");
+  assert.deepEqual(await needsIn(ben), ["0 repair"]);
+  assert.match(
+    await ben(hintAfter("take the next task", await ben("agentq wait --all", 1))),
+    /Add an index/,
+  );
   assert.match(await ben("agentq submit", 1), /must not land as it is/);
   await ben("echo index >> one; agentq submit");
   assert.deepEqual(titles(), ["Two", "One"]);
+});
+
+story("an amend repairs nothing before the findings were shown", async ({ ada, ben, titles }) => {
+  await ada(`save Oen one; ${SUBMIT}`);
+  await ben(requestChanges(0));
+  assert.match(await ada("git commit -q --amend -m One; agentq submit", 1), /Add an index/);
+  await ada("agentq submit", 1);
+  await ada("echo index >> one; git commit -qa --amend --no-edit; agentq submit");
+  assert.deepEqual(titles(), ["One"]);
+});
+
+story("a saved amend does not land over later findings", async ({ ada, ben, offline, titles }) => {
+  await ada(`save One one; ${SUBMIT}`);
+  await offline(() =>
+    ada(`echo more >> one; git commit -qa --amend --no-edit; ${SUBMIT} --offline`)
+  );
+  await ben(requestChanges(0));
+  for (const _ of [1, 2]) assert.match(await ada("agentq flush || true"), /Add an index/);
+  await ben("agentq land");
+  assert.deepEqual(titles(), []);
+});
+
+story("a retried job is shown the findings first", async ({ ada, ben, titles }) => {
+  await ada(`save One one; ${SUBMIT} --key job`);
+  await ben(`${requestChanges(0)}; save One one other`);
+  assert.match(await ben("agentq submit --key job", 1), /Add an index/);
+  assert.equal((await ben.json("submit")).error.code, "key-conflict");
+  await ben("echo index >> one; agentq submit -m One --key job");
+  assert.deepEqual(titles(), ["One"]);
 });
 
 story("a later cancel or abandon ends a task that was sent back", async ({ ada, ben }) => {
@@ -83,6 +120,7 @@ story("a later cancel or abandon ends a task that was sent back", async ({ ada, 
   await ben("agentq cancel 0 --reason 'Drop it'");
   assert.match(await ada("agentq wait", 1), /Drop it/);
   assert.equal((await ada.json("reopen 0")).error.code, "task-cancelled");
+  assert.deepEqual(await needsIn(ben), []);
 
   await ada(`agentq start; save Two two; ${SUBMIT}`);
   await ben(requestChanges(1));

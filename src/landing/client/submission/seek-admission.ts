@@ -3,11 +3,16 @@ import { markSeen } from "../../clone/tasks/events.ts";
 import { tasksOf } from "../call/tasks.ts";
 import { admit } from "./admit/mod.ts";
 import { RefusalQuestion } from "./admit/refusal-question.ts";
+import { sentBackTicket } from "../../clone/tasks/task.ts";
+import { noteFindingsShown } from "./sharing/objections.ts";
 
 export const seekAdmission: typeof admit = async (admission, request) => {
   async function note(objection: unknown): Promise<void> {
     if (!(objection instanceof RefusalQuestion)) return;
-    await markSeen(tasksOf(admission.context), objection.task);
+    const [store, { task }] = [tasksOf(admission.context), objection];
+    if (!sentBackTicket(task)) return await markSeen(store, task);
+    // Nobody may be reading when a saved submission is delivered.
+    if (!("submission" in request)) await noteFindingsShown(store, task, request.worktree ?? null);
   }
   const answer = await admit(admission, request).catch(async (error) => {
     await note(error);

@@ -68,7 +68,7 @@ function withDerived(own: Attempt, theirs: Attempt): Attempt {
     );
   }
   // The decision only explains a cancellation that the record has already.
-  const isKnown = fateOf(own) === "closed" && !own.isRevivable;
+  const isKnown = fateOf(own) === "closed" && !own.isRevivable && !theirs.needsChanges;
   if (own.closed !== undefined || isKnown) return { ...merged, withdrawn: own.withdrawn };
   return {
     ...merged,

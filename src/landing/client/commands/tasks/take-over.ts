@@ -160,7 +160,8 @@ export async function withBriefing(
   const { ticket, reason } = lastTicket(task);
   // A conflict is in the files, and the other reports only name steps that reopen has taken.
   const isInformative = ticket !== null && reason !== REASONS.merge &&
-    reason !== REASONS.cancelled && !isBlockedBy(reason);
+    reason !== REASONS.cancelled && !isBlockedBy(reason) &&
+    !(reason === REASONS.approval && awaitsChanges(task));
   const result = isInformative ? await findResult(queue, snapshot, ticket, context.signal) : null;
   const above = tasksAbove(tasksOf(context).list(), task).map(describeTask);
   const hint = [

@@ -21,9 +21,14 @@ import { subjectsOf, titleOf } from "../../../clone/tasks/new-work.ts";
 import { refreshTasks } from "../../../clone/tasks/refresh.ts";
 import { isHeld } from "../../../clone/tasks/relate.ts";
 import { inMemory } from "../../../clone/tasks/store.ts";
-import { isOnBranch, isVetoed, lastTicket } from "../../../clone/tasks/task.ts";
+import { awaitsChanges, isOnBranch, isVetoed, lastTicket } from "../../../clone/tasks/task.ts";
 import { describeCandidate } from "../prepare/candidate.ts";
-import { objectionOfOthers, overtakingOf, vetoOf } from "../sharing/objections.ts";
+import {
+  changesMissingFrom,
+  objectionOfOthers,
+  overtakingOf,
+  vetoOf,
+} from "../sharing/objections.ts";
 import { repeatedRefusal } from "./dissolved.ts";
 import { assertForward } from "./forward.ts";
 import { admitKey } from "./key-rule.ts";
@@ -67,12 +72,13 @@ export async function examineEarlierWork(
     if (admission.session) await refreshTasks(store, admission.session, context.signal);
     const task = store.get(resolution.task.name!)!;
     if (isVetoed(task)) throw vetoOf(task);
+    if (awaitsChanges(task)) throw changesMissingFrom(task);
     if (task.isOvertaken) throw overtakingOf({ ...task, mark: "reopened" });
     return { ...nothing, ...resolution };
   }
   let stack = await examineStack(admission, store, asked);
   const objection = command !== "try" &&
-    objectionOfOthers(clone, stack, asked.candidate, admission);
+    objectionOfOthers(clone, stack, asked, admission);
   if (objection) throw objection;
   const having = (relation: string): Related[] =>
     stack.related.filter((one) => one.relation === relation);

@@ -132,7 +132,8 @@ export async function closeTask(
   const store = tasksOf(context);
   const { worktree = null } = worktreeOf(context);
   const why = describeClosing(decision);
-  const event = { kind: "ended-here", key: closing, ending: { by: "decision", why } } as const;
+  const ending = { by: "decision", why, needsChanges: requestsChanges(decision) } as const;
+  const event = { kind: "ended-here", key: closing, ending } as const;
   for (const task of findTasks(store.list(), closing.ticket)) {
     const isOwn = task.worktree === worktree && isInQueue(task, taskQueueOf(queue));
     if (isOwn && task.shared) await store.record(task.name, event);

@@ -79,7 +79,7 @@ export function importWithoutCommits(
   return importTask(store, { ...session, remote: printableRemote(context) }, task, context.signal);
 }
 
-/** Records the ended tasks that had one of these commits, so that a clone which got them by git cannot revive them. */
+/** Records the ended or sent-back tasks that had one of these commits, so that a clone which got them by git cannot revive them. */
 export async function importCancelled(
   context: Context,
   session: LandingSession,
@@ -89,7 +89,7 @@ export async function importCancelled(
   for (const { ticket, candidate } of decisions.filter(isClosing)) {
     if (!commits.includes(candidate) || ticket > numberOf(session.snapshot.queue)) continue;
     const { ledger, task } = await findInLedger(context, session, ticket);
-    if (task.state === "closed" && task.row.shared) {
+    if ((task.state === "closed" || task.last.needsChanges) && task.row.shared) {
       await importStack(context, session, ledger, task);
     }
   }

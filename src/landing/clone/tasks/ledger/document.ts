@@ -70,7 +70,7 @@ export function documentOfTask(
     onBranch: null,
     ...(deciding.result?.checksIgnored && { checksIgnored: true }),
     ticket: last.ticket,
-    reason: reasonOf(last),
+    reason: last.needsChanges ? "declined" : reasonOf(last),
     endedAt: deciding.result?.endedAt ?? null,
     updatedAt: Math.max(...times),
     title: titleOfShared(task),
@@ -103,6 +103,7 @@ export const openTasksIn = (ledger: Ledger, reader: Reader): TaskStatusDocument[
 function stateOf({ state, last }: SharedTask, isClaimed: boolean): StateWord {
   if (state === "closed") return "cancelled";
   if (isClaimed) return "reopened";
+  if (last.needsChanges) return "refused";
   // A stranger's repair that left nothing to land may have dropped the work.
   if (state === "refused" && last.reason === REASONS.nothing) return "refused";
   return wordForReason(reasonOf(last));
@@ -117,7 +118,9 @@ function endOf(
     return { by, reason: titleOfShared(revert), at, task: revert.number };
   }
   const { by = null, reason = null, at = null } = closing ?? {};
-  return state === "closed" ? { by, reason, at, task: null } : null;
+  return state === "closed" || state === "refused" && closing
+    ? { by, reason, at, task: null }
+    : null;
 }
 
 export function sharedFactsOf(

@@ -30,8 +30,9 @@ export const titleOfShared = ({ rows }: SharedTask): string => rows.at(-1)!.titl
 export function reservedUntil(task: SharedTask, now: number): number | null {
   const { needs, row, result, claim } = task;
   if (needs === undefined) return null;
-  const isAuthors = needs === "repair" && row.shared && !row.unattended && result;
-  let until = isAuthors ? result.endedAt + AUTHORS_TURN_MS : 0;
+  const refusedAt = task.closing?.at ?? result?.endedAt;
+  const isAuthors = needs === "repair" && row.shared && !row.unattended && refusedAt !== undefined;
+  let until = isAuthors ? refusedAt + AUTHORS_TURN_MS : 0;
   if (claim?.holder && claim.ticket === newestTicket(task)) {
     const isForAgents = needs === "repair" || needs === "requeue";
     until = Math.max(claim.until, isForAgents ? claim.retryAt ?? 0 : 0);
