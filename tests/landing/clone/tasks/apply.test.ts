@@ -137,7 +137,7 @@ for (const [what, before, event, after, fields] of ROWS) {
   });
 }
 
-test("the table and the architecture list the same events as the code", () => {
+test("the table and the README list the same events as the code", () => {
   const kindsIn = (path, pattern) =>
     [
       ...new Set(
@@ -147,6 +147,6 @@ test("the table and the architecture list the same events as the code", () => {
       .sort();
   const kinds = kindsIn("src/landing/clone/tasks/task-event.ts", /(?<=kind: ")[a-z-]+/g);
   assert.deepEqual([...new Set(ROWS.map(([, , { kind }]) => kind))].sort(), kinds);
-  const named = kindsIn("docs/architecture.md", /(?<=`)[a-z-]+(?=`)/g);
+  const named = kindsIn("src/landing/clone/README.md", /(?<=`)[a-z-]+(?=`)/g);
   assert.deepEqual(kinds.filter((kind) => !named.includes(kind)), []);
 });
