@@ -26,7 +26,7 @@ import { refuseCancelledWork, refuseUnlandedWork, withoutAwaited } from "./earli
 import { keepsHead } from "./keep-head.ts";
 import { landingMerge } from "./landing-merge.ts";
 import { linearize } from "./linear.ts";
-import { landingCommit, landingSubject } from "./merge-commit.ts";
+import { bodyOf, landingCommit, landingSubject } from "./merge-commit.ts";
 import { needsRecords, recentLandings, touchesRecentWork } from "./recent-landings.ts";
 import { hasCommit, summaryOf } from "./provenance/commits.ts";
 import {
@@ -214,7 +214,7 @@ function withSubjectOf(
   tip: Oid,
   gated: ReadyMerge,
 ): ReadyMerge {
-  if (gated.commit === ticket.message.candidate) return gated;
+  if (gated.commit === ticket.message.candidate && bodyOf(ticket) === "") return gated;
   const { oid, content } = landingCommit(objects, ticket, tip, gated.tree);
   if (oid === gated.commit) return gated;
   const made = [{ oid, type: "commit" as const, data: content }];

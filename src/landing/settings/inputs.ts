@@ -3,6 +3,7 @@ import { isGitlinkMode, isTreeMode, parseTree } from "../../git/objects/tree.ts"
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { hash } from "../../platform/hash.ts";
 import { type BranchConfig, CONFIG_FILE } from "./branch-config.ts";
+import { inputsOfComparison } from "./compared.ts";
 import { pathMatcher } from "./path-patterns.ts";
 import { inputsOfSetup } from "./runtime-files.ts";
 
@@ -24,7 +25,12 @@ export function createInputHasher(objects: ObjectReader): InputHasher {
     if (!listsInputs(config)) return null;
     if (known.size > MAX_KNOWN) known.clear();
     const { checks } = config;
-    const lists = [...checks.map(({ paths }) => paths!), inputsOfSetup(config), ALWAYS_READ];
+    const lists = [
+      ...checks.map(({ paths }) => paths!),
+      inputsOfSetup(config),
+      ...inputsOfComparison(config),
+      ALWAYS_READ,
+    ];
     const matchers = lists.map(pathMatcher);
     const rules = hash("sha256", JSON.stringify(lists));
 

@@ -2,10 +2,11 @@
 import type { PlacedCommand } from "../../advice/text.ts";
 import type { Oid } from "../../git/types.ts";
 import type { VerifyRecord } from "../queue/chain/messages.ts";
+import type { Regenerate } from "./branch-config.ts";
 
 /** One shell command that must exit 0. */
 export interface Check {
-  /** A hash of the command, sandbox, time limit, setup and cache. It is the same on every machine. */
+  /** A hash of the command, sandbox, time limit, setup, cache and compared paths. It is the same on every machine. */
   readonly id: string;
   readonly command: string;
   /** See `LocalCheck`. It is no part of the id, because a probe decides nothing. */
@@ -32,6 +33,8 @@ export interface Check {
   };
   /** The ignored paths that may remain from earlier runs, if not the default. */
   readonly cache?: readonly string[];
+  /** The generated files that it must leave as they are. */
+  readonly compared?: readonly Regenerate[] | undefined;
 }
 
 /** Why a ticket was not landed. */

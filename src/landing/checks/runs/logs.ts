@@ -5,8 +5,10 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
+import * as z from "zod/mini";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import { randomBytes } from "../../../platform/hash.ts";
+import { readJson } from "./state-files.ts";
 
 const MIB = 1024 * 1024;
 export const LOG_LIMITS = {
@@ -16,6 +18,8 @@ export const LOG_LIMITS = {
   /** Limits of all logs in one state directory. */
   count: 200,
   total: 256 * MIB,
+  /** The size of the files that failed runs keep beside their logs. See kept-files.ts. */
+  kept: 512 * MIB,
   ageMs: 14 * 24 * 3600_000,
 } as const;
 
@@ -30,6 +34,15 @@ export const logDirectory = (stateDirectory: string): string =>
 
 export const logPath = (stateDirectory: string, id: string): string =>
   join(logDirectory(stateDirectory), `${id}.log`);
+
+export const keptFolderOf = (log: string): string => `${log}.files`;
+export const keptRecordOf = (log: string): string => `${log}.files.json`;
+const KEPT_SUFFIX = /\.files(\.json)?$/;
+
+const keptRecord = z.object({ bytes: z.number(), omitted: z.number() });
+
+export const readKeptRecord = (log: string): z.output<typeof keptRecord> | null =>
+  readJson(keptRecordOf(log), keptRecord);
 
 /**
  * The log of a run on this machine. Null if there is none, or if `id` is not a run's id.
@@ -106,19 +119,27 @@ export function openLog(path: string, redact: (text: string) => string): LogWrit
   };
 }
 
-/** Removes the oldest logs that exceed {@link LOG_LIMITS}, leaving room for one more. */
+/** Removes the oldest logs that exceed {@link LOG_LIMITS}, leaving room for one more. Kept files go with their log. */
 export function pruneLogs(stateDirectory: string): void {
   const directory = logDirectory(stateDirectory);
-  const logs = fs.readdirSync(directory).flatMap((name) => {
-    const path = join(directory, name);
+  const paths = fs.readdirSync(directory).map((name) => join(directory, name));
+  const ofKeptFiles = new Set(paths.filter((path) => KEPT_SUFFIX.test(path)));
+  const logs = paths.filter((path) => !ofKeptFiles.has(path)).flatMap((path) => {
     const stat = fs.lstatSync(path, { throwIfNoEntry: false });
     return stat?.isFile() ? [{ path, stat }] : [];
   }).sort((a, b) => b.stat.mtimeMs - a.stat.mtimeMs);
-  let total = 0;
+  let [total, keptTotal] = [0, 0];
   for (const [index, { path, stat }] of logs.entries()) {
     total += stat.size;
+    const keptBytes = ofKeptFiles.has(keptRecordOf(path)) ? readKeptRecord(path)?.bytes ?? 0 : 0;
+    keptTotal += keptBytes;
     const isKept = index + 1 < LOG_LIMITS.count && total <= LOG_LIMITS.total &&
       Date.now() - stat.mtimeMs < LOG_LIMITS.ageMs;
-    if (!isKept) fs.rmSync(path, { force: true });
+    const hasRoom = keptBytes === 0 || keptTotal <= LOG_LIMITS.kept;
+    if (!isKept || !hasRoom) fs.rmSync(path, { force: true });
+  }
+  for (const path of ofKeptFiles) {
+    if (fs.existsSync(path.replace(KEPT_SUFFIX, ""))) continue;
+    fs.rmSync(path, { recursive: true, force: true });
   }
 }

@@ -1,5 +1,6 @@
 /** One command of a run, and how its failure is described. */
 import type { CommandResult } from "../../../platform/process/process.ts";
+import type { Stale } from "./stale-files.ts";
 import type { Check } from "./types.ts";
 
 /** A check, or the setup before it, which has the check's id. */
@@ -8,6 +9,8 @@ export type Step = Check & { readonly isSetup?: boolean };
 export interface Failure {
   readonly step: Step;
   readonly result: CommandResult;
+  /** Set if the command passed, but changed generated files. */
+  readonly stale?: readonly Stale[];
 }
 
 const KINDS: Readonly<Record<Check["by"], string>> = {
@@ -16,8 +19,12 @@ const KINDS: Readonly<Record<Check["by"], string>> = {
   proposed: "a check in this ticket's agentq.json",
 };
 
-export function describeFailure({ step, result: { timedOut, exit, killedBy } }: Failure): string {
-  const how = timedOut
+export function describeFailure(
+  { step, stale, result: { timedOut, exit, killedBy } }: Failure,
+): string {
+  const how = stale
+    ? "changed generated files"
+    : timedOut
     ? `timed out after ${step.timeoutMs / 1000} s`
     : exit === null
     ? `was killed by ${killedBy}`

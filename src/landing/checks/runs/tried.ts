@@ -27,8 +27,11 @@ export function triedPasses(state: string, scope: string): TriedPasses {
   }
   // A check's id may depend on the ticket's number, which `try` can only guess.
   const linesOf = ({ checks }: Tried) =>
-    checks.map(({ command, sandbox, timeoutMs, setup, cache }) =>
-      hash("sha256", JSON.stringify([command, sandbox, timeoutMs, setup, cache])) + "\n"
+    checks.map(({ command, sandbox, timeoutMs, setup, cache, compared }) =>
+      hash(
+        "sha256",
+        JSON.stringify([command, sandbox, timeoutMs, setup, cache, ...compared ?? []]),
+      ) + "\n"
     ).join("");
   const isRecent = (path: string) => Math.abs(Date.now() - fs.statSync(path).mtimeMs) < VALID_MS;
   return {

@@ -134,7 +134,11 @@ async function showTicket(
     }
     const step = await stepFinder(context, session)(document.result!, result.message);
     const choices = choicesBeside(context, queue, document.result!, step);
-    document.result = { ...withStep(document.result!, step), ...choices };
+    const { withKeptFiles } = await import("../submission/conclude/kept-files.ts");
+    document.result = await withKeptFiles(context, result, {
+      ...withStep(document.result!, step),
+      ...choices,
+    });
   }
   if (document.result?.landed && document.result.landed !== snapshot.tip) {
     const { howUndone } = await import("../submission/conclude/standing.ts");

@@ -7,7 +7,7 @@ import type { SubmissionRecord } from "../outbox/submissions.ts";
 import { flagsOf, type SubmitRequest, termsOf, type TicketFlags } from "../outbox/request.ts";
 
 type Asked =
-  & Pick<SubmitRequest, "verifyCmd" | "title" | "drops" | "accepts" | "includes">
+  & Pick<SubmitRequest, "verifyCmd" | "title" | "body" | "drops" | "accepts" | "includes">
   & TicketFlags;
 
 /** True if the request's options differ from the record's. */
@@ -15,6 +15,7 @@ export function differsFromRequest(record: SubmissionRecord, request: SubmitRequ
   return record.verifyCmd !== request.verifyCmd ||
     record.verifyTimeout !== Math.ceil(request.verifyTimeout) ||
     record.title !== request.title || record.drops.join("\0") !== request.drops.join("\0") ||
+    request.body !== undefined && request.body !== record.body ||
     (record.accepts ?? []).join("\0") !== (request.accepts ?? []).join("\0") ||
     (request.includes ?? []).some((oid) => !record.includes?.includes(oid)) ||
     request.deferred?.replace !== undefined &&
@@ -27,12 +28,13 @@ export function ignoredOptions(
   { message }: TicketEntry,
   asked: Asked,
 ): string[] {
-  const { title = null, drops = [], accepts, includes } = message.agentq ?? {};
+  const { title = null, body, drops = [], accepts, includes } = message.agentq ?? {};
   return ignoredOptionsOf(
     message.ticket,
     {
       verifyCmd: message.verify_cmd ?? null,
       title,
+      body,
       drops,
       accepts,
       includes,
@@ -49,6 +51,7 @@ export function ignoredOptionsOf(
   {
     verifyCmd,
     title,
+    body,
     drops,
     accepts = [],
     includes = [],
@@ -62,6 +65,7 @@ export function ignoredOptionsOf(
   const other = [
     ...(verifyCmd !== null && verifyCmd !== its.verifyCmd ? ["--verify-cmd"] : []),
     ...(title !== null && title !== its.title ? ["--title"] : []),
+    ...(body && body !== its.body ? ["body of -m"] : []),
     ...(drops.some((path) => !its.drops.includes(path)) ? ["--drop"] : []),
     ...(accepts.some((id) => !its.accepts?.includes(id)) ? ["--accept"] : []),
     ...(includes.some((oid) => !its.includes?.includes(oid)) ? ["--include"] : []),

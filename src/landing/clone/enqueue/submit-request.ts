@@ -1,6 +1,11 @@
 /** The limits of a request to land a commit. */
 import { AgentqError } from "../../../errors.ts";
-import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../../queue/chain/messages.ts";
+import {
+  MAX_BODY_BYTES,
+  MAX_COMMAND_BYTES,
+  MAX_LIST_BYTES,
+  MAX_TITLE_BYTES,
+} from "../../queue/chain/messages.ts";
 import type { SubmitRequest } from "../outbox/request.ts";
 
 export { type SubmitRequest, termsOf } from "../outbox/request.ts";
@@ -16,6 +21,9 @@ export function checkRequest(request: Omit<SubmitRequest, "candidate">): void {
   }
   if (bytes(request.title ?? "") > MAX_TITLE_BYTES) {
     refuse(`the title is longer than ${MAX_TITLE_BYTES} bytes`);
+  }
+  if (bytes(request.body ?? "") > MAX_BODY_BYTES) {
+    refuse(`the body of -m is longer than ${MAX_BODY_BYTES} bytes`);
   }
   if (bytes(request.drops.join("\n")) > MAX_LIST_BYTES) {
     refuse(`the dropped paths take more than ${MAX_LIST_BYTES} bytes; use globs`);

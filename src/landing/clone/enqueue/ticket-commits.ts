@@ -48,6 +48,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       submission: draft.submission,
       submittedAt: draft.submittedAt,
       title: draft.title,
+      ...(draft.body && { body: draft.body }),
       strategy: null,
       tip,
       ...(draft.drops.length > 0 && { drops: [...draft.drops] }),

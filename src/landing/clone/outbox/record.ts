@@ -88,6 +88,7 @@ const recordSchema = z.object({
   shared: flag,
   unattended: flag,
   description: z.optional(z.string()),
+  body: z.optional(z.string()),
   reverts: z.optional(count),
   suspect: z.optional(oid),
   key: z.optional(z.string()),

@@ -28,6 +28,8 @@ export interface SubmitRequest extends TicketFlags {
   /** In seconds. It is rounded up when written, because other clients cannot read fractions. */
   readonly verifyTimeout: number;
   readonly title: string | null;
+  /** The body of a `-m` that found nothing to commit. */
+  readonly body?: string | undefined;
   readonly drops: readonly string[];
   /** Ids of the gate findings that the submitter accepts. */
   readonly accepts?: readonly string[];
@@ -143,6 +145,7 @@ export function termsOf(request: SubmitRequest) {
     verifyCmd,
     verifyTimeout: Math.ceil(request.verifyTimeout),
     title,
+    ...(request.body && { body: request.body }),
     drops: [...request.drops],
     ...(accepts.length > 0 && { accepts: [...accepts] }),
     ...(replaces && { replaces }),

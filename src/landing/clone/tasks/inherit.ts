@@ -24,6 +24,7 @@ export function taskFlagsOf(request: SubmitRequest): TaskFlags {
   const { title, verifyCmd, verifyTimeout, drops, accepts = [], includes = [] } = request;
   return {
     ...(title && { title }),
+    ...(request.body && { body: request.body }),
     ...(verifyCmd && { verifyCmd, verifyTimeout }),
     ...(drops.length > 0 && { drops: [...drops] }),
     ...(accepts.length > 0 && { accepts: [...accepts] }),
@@ -39,6 +40,7 @@ export function withFlags(request: SubmitRequest, flags: TaskFlags): SubmitReque
     ...request,
     ...flagsOf({ ...flags, urgent: false }),
     title: request.title ?? flags.title ?? null,
+    ...(flags.body && { body: request.body ?? flags.body }),
     // An empty command takes the task's own check away.
     verifyCmd: flags.verifyCmd
       ? (request.verifyCmd ?? flags.verifyCmd) || null

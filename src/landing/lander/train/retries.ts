@@ -39,7 +39,9 @@ export function withRetries(
     return { findings: isOpen ? [{ ...hosted, on: "retry" }] : findings, isRetryDue: false };
   }
   const isPending = findings.some((one) => blames(one) || one.on === "suspect");
-  if (retries === 0 || !isPending) return { findings, isRetryDue: false };
+  // An incremental generator may skip its second run, which would hide a stale file.
+  const isStale = findings.some(({ failure }) => failure.verdict!.isStale);
+  if (retries === 0 || !isPending || isStale) return { findings, isRetryDue: false };
 
   const failures = failuresOf(car, own);
   const failuresOn = (select: (finding: Finding) => boolean): Failure[] =>

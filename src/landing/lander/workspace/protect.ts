@@ -5,6 +5,7 @@ import { boundedList } from "../../queue/chain/messages.ts";
 import { REASONS } from "../../queue/chain/reasons.ts";
 import { type BranchConfig, CONFIG_FILE } from "../../settings/branch-config.ts";
 import type { Change } from "../../settings/check-list.ts";
+import { comparedEntries } from "../../settings/compared.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { requiresAtLeast } from "../../settings/requires.ts";
 import type { ReadyMerge, Refusal } from "./workspace.ts";
@@ -75,10 +76,14 @@ function weakenedChecks(before: BranchConfig, after: BranchConfig): string[] {
       limited.push(name);
     }
   }
+  const stillCompared = comparedEntries(after).flatMap(({ paths }) => paths);
+  const uncompared = comparedEntries(before).flatMap(({ paths }) => paths)
+    .filter((pattern) => !pattern.startsWith("!") && !stillCompared.includes(pattern));
   const sentence = (what: string, names: string[]) =>
     names.length === 0 ? [] : [`This change ${what}: ${names.join(", ").slice(0, 500)}`];
   return [
     ...sentence(`removes required checks from ${CONFIG_FILE}`, removed),
     ...sentence("alters the paths that required checks apply to", limited),
+    ...sentence("stops comparing generated files", uncompared),
   ];
 }

@@ -30,6 +30,7 @@ export const MAX_MESSAGE_BYTES = 1024 * 1024;
 export const MAX_REPORT_BYTES = 64 * 1024;
 export const MAX_LIST_BYTES = 64 * 1024;
 export const MAX_COMMAND_BYTES = 64 * 1024;
+export const MAX_BODY_BYTES = 16_000;
 export const MAX_TITLE_BYTES = 4 * 1024;
 
 /** What a message holds in place of a tip if the branch did not exist yet. It is the same in both object formats. */

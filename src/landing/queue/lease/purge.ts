@@ -209,6 +209,7 @@ function purgedTicket(ticket: Ticket, candidate: Oid, stands: boolean): Ticket {
       title: stands ? redacted(agentq.title) : null,
       subject: stands ? redacted(agentq.subject) : undefined,
       description: undefined,
+      body: undefined,
       ...(candidate !== ticket.candidate && { purged: ticket.candidate }),
     },
   };

@@ -85,6 +85,7 @@ export const resultDocument = z.object({
   newChecks: z.optional(
     z.array(z.object({ command: z.string(), ms: z.number(), output: z.string() })),
   ),
+  keptFiles: z.optional(z.object({ folder: z.string(), omitted: count })),
   advice: z.optional(z.array(z.string())),
   giveUp: z.optional(z.string()),
   accepts: z.optional(z.array(z.string())),

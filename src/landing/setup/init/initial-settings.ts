@@ -2,6 +2,7 @@
 import type { HostedSettings } from "../../lander/hosts/suggest.ts";
 import type { DetectedSettings } from "./detect.ts";
 import type { Entry } from "./entries.ts";
+import { withoutCompared } from "./generated.ts";
 
 type HostedCheck = NonNullable<HostedSettings["check"]>;
 
@@ -45,5 +46,5 @@ function projectSettings(
   const check = { ...hosted, checks: [] };
   return isChosen || hosted.checks.length === 0
     ? { ...detected, verify: [...verify, check] }
-    : { verify: [check], ...(regenerate && { regenerate }) };
+    : { verify: [check], ...withoutCompared(regenerate) };
 }

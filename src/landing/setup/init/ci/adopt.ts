@@ -17,7 +17,7 @@ import type { Project } from "../project.ts";
 import { firstUnknown } from "../reach.ts";
 import { readCommands } from "../shell.ts";
 import { type CiCommand, ciCommands, partsOfGeneralTask } from "./commands.ts";
-import { diffFrom, isDiffCheck } from "./diffs.ts";
+import { diffFrom, isDiffCheck, pathsComparedBy } from "./diffs.ts";
 import { CI_SETTING, jobDetails } from "./job-details.ts";
 import { foldersMadeBy, withoutOptionsIn } from "./made-folders.ts";
 import { type Match, recognize } from "./recognize.ts";
@@ -113,6 +113,7 @@ export function adoptCi(
     commands: withoutVariants(candidates.filter(({ owner }) => owner === found)).map((one) => ({
       ...one,
       diffs: [...new Set(followersOf(one).map((diff) => diffFrom(found.folder, diff)))],
+      comparedPaths: pathsComparedBy(project, found.folder, followersOf(one)),
     })),
     testsNeed: checking.map(({ testsNeed }) => testsNeed.get(found)).find(Boolean) ?? null,
   }]));

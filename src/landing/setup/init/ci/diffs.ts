@@ -1,7 +1,7 @@
 /** Recognizes the step with which a CI demands that the command before it left the tracked files alone. */
 import { posix } from "node:path";
 import { inFolder } from "../ecosystems/ecosystem.ts";
-import type { Project } from "../project.ts";
+import { pathWithin, type Project } from "../project.ts";
 import { resolve } from "../shell.ts";
 import type { CiCommand } from "./commands.ts";
 
@@ -21,3 +21,25 @@ export function isDiffCheck(
 /** The command as the check of the package in `packageFolder` must spell it. */
 export const diffFrom = (packageFolder: string, { folder, text }: CiCommand): string =>
   inFolder(posix.relative(`/${packageFolder}`, `/${folder}`), text);
+
+/** The words that do not change which files count as different. */
+const PLAIN =
+  /^(--|HEAD|--(exit-code|quiet|stat|name-only|name-status|text|(no-)?color|no-ext-diff))$/;
+/** People write in these too, and `regenerate` would resolve their conflicts by running the build. */
+const SOURCES = /(^|\/)(src|[^/]*\.md|package\.json|go\.mod|Cargo\.toml|pyproject\.toml)$/;
+
+/** The paths from the top that these commands compare. Undefined unless they name only a part of the package, and compare it exactly. */
+export function pathsComparedBy(
+  project: Project,
+  packageFolder: string,
+  diffs: readonly CiCommand[],
+): string[] | undefined {
+  const paths = diffs.flatMap(({ words, folder }) => {
+    const operands = words.slice(words.indexOf("diff") + 1).filter((word) => !PLAIN.test(word));
+    if (operands.length === 0) return [""];
+    return operands.map((word) => resolve(folder, word).replace(/\/$/, ""));
+  });
+  const isOutput = (path: string): boolean =>
+    pathWithin(path, packageFolder) === null && !SOURCES.test(path) && project.has(path);
+  return paths.every(isOutput) ? [...new Set(paths)] : undefined;
+}

@@ -55,6 +55,8 @@ export interface Command {
   readonly isOwn: boolean;
   /** The calls of `git diff --exit-code` with which the CI follows it. */
   readonly diffs?: readonly string[];
+  /** The paths from the top that those calls compare, if `regenerate` can do the same. */
+  readonly comparedPaths?: readonly string[] | undefined;
 }
 
 export const startsServices = (names: readonly string[]): string | null =>

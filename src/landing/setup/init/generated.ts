@@ -1,0 +1,53 @@
+/** Replaces the CI's `git diff` after a build with an entry of `regenerate`. That needs no git, and sees new files. */
+import { CONFIG_FILE, type Regenerate } from "../../settings/branch-config.ts";
+import type { Command } from "./ci/types.ts";
+import { checkCommand, type Checked } from "./entries.ts";
+import { patternFromTop } from "./installs.ts";
+
+export interface Comparisons {
+  /** The packages' commands, without the calls of `git diff` that `regenerate` replaces. */
+  readonly checked: readonly Checked[];
+  readonly regenerate: readonly Regenerate[];
+  readonly warnings: readonly string[];
+}
+
+const isBuild = ({ kinds }: Command): boolean =>
+  kinds.includes("build") && !kinds.includes("tests");
+
+export function planComparisons(packages: readonly Checked[]): Comparisons {
+  const regenerate: Regenerate[] = [];
+  const warnings: string[] = [];
+  const checked = packages.map((one) => {
+    const { found, commands } = one;
+    const replaced = new Set<Command>();
+    for (const [index, command] of commands.entries()) {
+      const { diffs = [], comparedPaths } = command;
+      if (diffs.length === 0 || !isBuild(command)) continue;
+      if (comparedPaths === undefined) {
+        warnings.push(
+          `The check \`${
+            diffs[0]
+          }\` needs git, and misses new files. If it is about generated files, ` +
+            `list those in "regenerate" in ${CONFIG_FILE} instead, with "compare": true.`,
+        );
+        continue;
+      }
+      regenerate.push({
+        paths: comparedPaths.map((path) => patternFromTop(path, "").slice(0, -1)),
+        run: checkCommand({ found, commands: commands.slice(0, index + 1).filter(isBuild) }),
+        compare: true,
+      });
+      for (const diff of commands.slice(index + 1, index + 1 + diffs.length)) replaced.add(diff);
+    }
+    return { ...one, commands: commands.filter((command) => !replaced.has(command)) };
+  });
+  return { checked, regenerate, warnings };
+}
+
+/** The entries that remain if the host runs the checks. */
+export function withoutCompared(
+  entries: readonly Regenerate[] = [],
+): { regenerate?: Regenerate[] } {
+  const regenerate = entries.filter(({ compare }) => !compare);
+  return regenerate.length > 0 ? { regenerate } : {};
+}
