@@ -28,6 +28,7 @@ test("setup fetches the dependencies wherever the ecosystem can", () => {
   assertPlanned([
     [GO, "go mod download", "go test ./..."],
     [{ ...GO, "vendor/modules.txt": "" }, null, "go test ./..."],
+    [{ ...GO, "go.work": "use ." }, null, "go test ./..."],
     [
       { Gemfile: "", "bin/rails": "" },
       "bundle install, then clean",
@@ -61,11 +62,6 @@ test("a fetch has the options and variables of the checks, and needs no tool tha
 });
 
 test("the project's own install scripts run again as a check", () => {
-  const members = {
-    "p/a/package.json": JSON.stringify({ name: "a", scripts: BUILDS, dependencies: { b: "*" } }),
-    "p/b/package.json": JSON.stringify({ name: "b", scripts: BUILDS }),
-  };
-  const workspace = { ...node({}, { workspaces: ["p/*"] }), ...members };
   assertPlanned([
     [npm(BUILDS), `${CI}, then clean`, PREPARE, "npm test"],
     [
@@ -75,15 +71,9 @@ test("the project's own install scripts run again as a check", () => {
       "npm test",
     ],
     [
-      { ...workspace, "package-lock.json": "" },
-      `${CI}, then clean`,
-      "npm run --if-present --workspaces prepare",
-      "npm test",
-    ],
-    [
-      { ...workspace, "yarn.lock": "" },
+      { ...node(BUILDS), "yarn.lock": "" },
       "env -u NODE_ENV yarn install --frozen-lockfile, then clean",
-      "(cd p/b && yarn run prepare) && (cd p/a && yarn run prepare)",
+      `(! grep -q '"prepare" *:' package.json || yarn run prepare)`,
       "yarn test",
     ],
   ]);
@@ -96,7 +86,19 @@ test("the project's own install scripts run again as a check", () => {
 test("an install that cannot be separated from its build stays a check, and setup fills the cache", () => {
   const native = { ...npm({}), "binding.gyp": "" };
   const copied = npm({}, { dependencies: { a: "file:a" } });
-  assertPlanned([native, copied].map((one) => [one, `${CI}, then clean`, `${CI} && npm test`]));
+  const others = [
+    npm({ postinstall: "patch-package --patch-dir tools" }),
+    npm({ postinstall: "node scripts/fix.js" }),
+    { ...npm(BUILDS), ".npmrc": "ignore-scripts=true" },
+    { ...npm(BUILDS), "tsconfig.json": '{"tsBuildInfoFile": "node_modules/.cache/info"}' },
+    {
+      ...npm({}, { workspaces: ["p/*"] }),
+      "p/a/package.json": JSON.stringify({ scripts: BUILDS }),
+    },
+  ];
+  assertPlanned(
+    [native, copied, ...others].map((one) => [one, `${CI}, then clean`, `${CI} && npm test`]),
+  );
   assert.deepEqual(plan(native, "npm test").settings.setup, { run: CI, inputs: ["**"] });
 });
 

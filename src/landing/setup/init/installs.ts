@@ -37,7 +37,7 @@ export interface Installs {
 export function planInstalls(project: Project, request: InstallRequest): Installs {
   const { packages, canInstallInCheck } = request;
   const content = contentInstalls(project);
-  const early = earlyInstalls(request, content.length > 0);
+  const early = earlyInstalls(project, request, content.length > 0);
   const inChecks = packages.filter((found) =>
     readsSources(found) && canInstallInCheck(found) && !early.get(found)?.repeat
   );
@@ -65,12 +65,13 @@ const readsSources = ({ install }: FoundPackage): boolean => install?.inputs ===
 
 /** @param fetchesContent the setup fills submodules or LFS files, which cleaning would undo */
 function earlyInstalls(
+  project: Project,
   { packages, commands, canInstallInCheck, installsEarly }: InstallRequest,
   fetchesContent: boolean,
 ): Map<FoundPackage, EarlyInstall> {
   const offered = new Map<FoundPackage, EarlyInstall>();
   for (const found of installsEarly ? packages : []) {
-    const install = earlyInstallOf(found, commands);
+    const install = earlyInstallOf(project, found, commands);
     if (install !== undefined) offered.set(found, install);
   }
   /** The checks need what its part of the setup writes outside the caches. */
@@ -83,13 +84,14 @@ function earlyInstalls(
 }
 
 function earlyInstallOf(
+  project: Project,
   found: FoundPackage,
   commands: readonly ShellCommand[],
 ): EarlyInstall | undefined {
   const own = commands.filter(({ words, folder }) =>
     isRunBy(found, words[0] ?? "") && pathWithin(found.folder, folder) !== null
   );
-  const install = found.earlyInstall?.(own.map(({ words }) => words));
+  const install = found.earlyInstall?.(own.map(({ words }) => words), project);
   if (install === undefined || found.install !== undefined) return install;
   // A machine need not have a build tool that no check is known to call.
   if (own.length === 0) return undefined;

@@ -95,12 +95,15 @@ export function go(files: Project): Package | null {
     return null;
   }
   return {
-    earlyInstall: () =>
-      files.has("vendor/modules.txt") ? undefined : {
-        run: "go mod download",
-        inputs: ["go.mod", "go.sum", "go.work", "go.work.sum"],
-        leavesNothing: true,
-      },
+    // In a workspace, `go mod download` also asks the proxy for sibling modules, which may be unpublished.
+    earlyInstall: (_, project) =>
+      files.has("vendor/modules.txt") || files.has("go.work") || project.has("go.work")
+        ? undefined
+        : {
+          run: "go mod download",
+          inputs: ["go.mod", "go.sum"],
+          leavesNothing: true,
+        },
     test: "go test ./...",
     compile: "go build ./...",
     locks: { "go.sum": "go mod tidy" },

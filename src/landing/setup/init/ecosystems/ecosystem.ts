@@ -15,7 +15,10 @@ export interface Package {
    * What `setup` can do for a package that has no `install`, or whose `install` has to be part of every run.
    * @param commands the words of each call that the checks make to the ecosystem's programs
    */
-  earlyInstall?(commands: readonly (readonly string[])[]): EarlyInstall | undefined;
+  earlyInstall?(
+    commands: readonly (readonly string[])[],
+    project: Project,
+  ): EarlyInstall | undefined;
   /** A command that the others need to run first, in the same shell. */
   readonly activate?: string | undefined;
   /** What makes a command of the user's find the installed programs. Null if the command sees to that itself. */

@@ -1,6 +1,6 @@
 /** The scripts of a JavaScript project that its own install runs. They may read any source, so each run repeats them. */
 import { posix } from "node:path";
-import { inFolder } from "./ecosystem.ts";
+import { reachedText } from "../reach.ts";
 import type { Workspace } from "./javascript-workspace.ts";
 
 /** In the order in which they run. */
@@ -28,42 +28,39 @@ export function installBuilds(workspace: Workspace): boolean {
   );
 }
 
-/** The commands that run the scripts again. Null if only a whole install does that. */
-export function installScripts(workspace: Workspace, isModernYarn: boolean): string[] | null {
-  const { manager, members } = workspace;
-  if (["", ...members].some((folder) => isInseparable(workspace, folder))) return null;
-  const runsPrepublish = manager === "npm" || manager === "yarn";
-  const names = manager === "yarn" && isModernYarn
-    ? ["preinstall", "postinstall"]
-    : INSTALL_SCRIPTS.filter((name) => name !== "prepublish" || runsPrepublish);
-  // With --if-present, a task can remove a script.
-  const run = manager === "yarn" ? "yarn run" : `${manager} run --if-present`;
-  const scriptsIn = (folder: string): string[] =>
-    names.filter((name) => hasScript(workspace, folder, name))
-      .map((name) => inFolder(folder, `${run} ${name}`));
-  if (manager === "yarn" || manager === "bun") {
-    return [...dependenciesFirst(workspace), ""].flatMap(scriptsIn);
-  }
-  const inMembers = names
-    .filter((name) => members.some((folder) => hasScript(workspace, folder, name)))
-    .map((name) => `${run} ${manager === "npm" ? "--workspaces" : "--recursive"} ${name}`);
-  return [...inMembers, ...scriptsIn("")];
-}
+/** A script that edits the dependencies, or keeps its state among them, needs a fresh installation. */
+const TOUCHES_DEPENDENCIES = /patch|node_modules/;
+/** `node scripts/fix.js`, `./fix.sh` */
+const RUNS_FILE = /\.(?:[cm]?[jt]s|sh|py)\b|\bnode /;
 
-/** The members, each after those that it depends on. */
-function dependenciesFirst({ manifests, members }: Workspace): string[] {
-  const folders = new Map(members.map((folder) => [manifests.get(folder)!.name, folder]));
-  const seen = new Set<string>();
-  const ordered: string[] = [];
-  function visit(folder: string | undefined): void {
-    if (folder === undefined || seen.has(folder)) return;
-    seen.add(folder);
-    const { dependencies, devDependencies } = manifests.get(folder)!;
-    for (const name of Object.keys({ ...dependencies, ...devDependencies })) {
-      visit(folders.get(name));
-    }
-    ordered.push(folder);
-  }
-  members.forEach(visit);
-  return ordered;
+/**
+ * The commands that run the scripts again. Null if only a whole install does that. So it is for the scripts of members,
+ * after which the manager links their programs.
+ */
+export function installScripts(workspace: Workspace, isModernYarn: boolean): string[] | null {
+  const { files, manager, members } = workspace;
+  const builds = (folder: string): boolean =>
+    INSTALL_SCRIPTS.some((name) => hasScript(workspace, folder, name));
+  if (["", ...members].some((folder) => isInseparable(workspace, folder))) return null;
+  if (members.some(builds) || /^ *ignore-scripts *= *true/m.test(files.read(".npmrc"))) return null;
+  const runsPrepublish = manager === "npm" || manager === "yarn";
+  const names =
+    (manager === "yarn" && isModernYarn
+      ? ["preinstall", "postinstall"]
+      : INSTALL_SCRIPTS.filter((name) => name !== "prepublish" || runsPrepublish))
+      .filter((name) => hasScript(workspace, "", name));
+  const isRepeatable = (name: string): boolean => {
+    const text = reachedText(files, `${manager} run ${name}`);
+    return !TOUCHES_DEPENDENCIES.test(text) && !(name.endsWith("install") && RUNS_FILE.test(text));
+  };
+  const keepsBuildState = files.list("").some((name) =>
+    name.startsWith("tsconfig") && /"tsBuildInfoFile".*node_modules/.test(files.read(name))
+  );
+  if (keepsBuildState || !names.every(isRepeatable)) return null;
+  // A task can remove a script. Yarn has no --if-present.
+  return names.map((name) =>
+    manager === "yarn"
+      ? `(! grep -q '"${name}" *:' package.json || yarn run ${name})`
+      : `${manager} run --if-present ${name}`
+  );
 }
