@@ -9,11 +9,11 @@ const PLAIN = "test:\n\ttrue\n";
 const ROWS = [
   ["make test && seq 50000", { Makefile: PLAIN }, "test/data", true],
   ["sh ci", { "ci": "cd lib; make test", "lib/Makefile": PLAIN }, "lib/test/data", true],
-  ["make unit", { Makefile: "unit:\n\techo Running unit\n" }, "unit/data", true],
+  ["make unit", { Makefile: "unit:\n\t@echo Running unit, $@\n" }, "unit/data", true],
   ["make test", { Makefile: ".PHONY: test\ntest: gen\n\ttrue\ngen:\n\tsh a\n" }, "gen/a", false],
   ["make test", { Makefile: ".PHONY: test\ntest:\n\t$(MAKE) -C test\n" }, "test/Makefile", false],
   ["make table", { Makefile: "table:\n\techo 1 >$@\n" }, "table", false],
-  ["make vendor", { Makefile: "vendor:\n\tmkdir -p vendor\n" }, "vendor/lib", false],
+  ["make vendor", { Makefile: "vendor:\n\tgo mod vendor\n" }, "vendor/lib", false],
 ];
 
 for (const [check, files, added, isOff] of ROWS) {

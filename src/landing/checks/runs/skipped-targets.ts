@@ -56,7 +56,9 @@ export function isTurnedOff(checkout: string, { folder, name }: Target): boolean
   ];
   const textOf = (target: string): string[] =>
     rules.filter(([, names]) => names!.split(" ").includes(target)).map(([, , rest]) => rest!);
-  const writes = new RegExp(`\\$@|(?:-o|>|\\btouch|\\bmkdir(?: -p)?) *${name}(?![\\w./-])`);
+  const output = `(?:-o|out=|>|\\btouch|\\bmkdir(?: -p)?|\\bgo mod) *${name}(?![\\w./-])`;
+  // Many recipes print their target's name.
+  const writes = new RegExp(`^(?![\\t@ -]*(?:echo|printf)\\b[^>\\n]*$).*\\$@|${output}`, "m");
   const isPhony = textOf(".PHONY").some((names) => names.split(/\s+/).includes(name));
   return !isPhony && textOf(name).length > 0 && !textOf(name).some((rule) => writes.test(rule));
 }
