@@ -82,7 +82,25 @@ for (const [answer, expected] of Object.entries(ANSWERS)) {
     }));
 }
 
+test("an upper branch that is ahead of the lower one's base lands the amended version first", () =>
+  story(
+    "squash",
+    `${AMEND}; git checkout -q main; save Other other; git push -q; ${REBASE}`,
+    async ({ ada, files }) => {
+      await ada(/amended version, run (.*)/.exec(await ada("agentq submit", 1))[1]);
+      assert.deepEqual(files(), ["lib", "other", "page"]);
+    },
+  ));
+
 const UNSTOPPED = {
+  "a split that has not landed": [
+    `${AMEND}; git checkout old debug; git commit -qm Debug; ${UPPER}`,
+    ["debug", "lib", "page"],
+  ],
+  "an amend that only added a line, and has not landed": [
+    `echo more >> lib; git commit -a --amend --no-edit; ${UPPER}`,
+    ["debug", "lib", "page"],
+  ],
   "an amend that only added a file, and has not landed": [
     `touch more; git add more; git commit --amend --no-edit; ${UPPER}`,
     ["debug", "lib", "page"],

@@ -6,6 +6,7 @@
  *      \
  *       L───U      upper
  */
+import { Buffer } from "node:buffer";
 import { isAgentqError } from "../../../errors.ts";
 import {
   commitInfo,
@@ -13,6 +14,7 @@ import {
   commitsBetween,
   isAncestor,
 } from "../../../git/history/history.ts";
+import { isFileMode } from "../../../git/objects/tree.ts";
 import { readReflog } from "../../../git/refs/reflog.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -123,11 +125,31 @@ function isUndone(objects: CommitReader, { old, new: made }: Rewrite, log: Reflo
   });
 }
 
+const MAX_COMPARED_BYTES = 2 ** 20;
+
 /** The files in which `version` lacks a change that `old` makes. @throws `object-missing` */
 export function droppedPaths(objects: CommitReader, old: Oid, version: Oid): string[] {
   const scratch = overlay(objects);
   const [ours, theirs] = [summaryOf(objects, version).tree, summaryOf(objects, old).tree];
   const { tree, stages } = mergeTrees(scratch, treeBefore(objects, old), ours, theirs, {});
-  const changes = [...treePaths(scratch).differences(ours, tree), ...stages];
-  return [...new Set(changes.map(({ path }) => path))].sort();
+  const paths = treePaths(scratch);
+  const conflicted = new Set(stages.map(({ path }) => path));
+  const linesIn = (stage: number, path: string): Set<string> | null => {
+    const entry = stages.find((one) => one.path === path && one.stage === stage);
+    if (entry === undefined) return new Set();
+    if (!isFileMode(entry.mode) || objects.stat(entry.oid).size > MAX_COMPARED_BYTES) return null;
+    return new Set(Buffer.from(objects.read(entry.oid).data).toString("latin1").split("\n"));
+  };
+  /** An amend that only adds lines beside those of `old` conflicts with it too. */
+  function keepsLines(path: string): boolean {
+    const [before, amended, own] = [1, 2, 3].map((stage) => linesIn(stage, path));
+    if (!before || !amended?.size || !own?.size) return false;
+    return [...own].every((line) => before.has(line) || amended.has(line)) &&
+      [...before].every((line) => own.has(line) || !amended.has(line));
+  }
+  const changed = new Set([
+    ...paths.differences(ours, tree).map(({ path }) => path),
+    ...conflicted,
+  ]);
+  return [...changed].filter((path) => !conflicted.has(path) || !keepsLines(path)).sort();
 }

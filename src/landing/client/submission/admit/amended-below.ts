@@ -5,10 +5,12 @@ import type { CommitReader } from "../../../../git/history/history.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { pathText } from "../../../../merge/state.ts";
+import { treePaths } from "../../../../merge/tree-paths.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 import { quoteTitle } from "../../../clone/tasks/naming.ts";
 import { isInQueue, isOpen, taskState } from "../../../clone/tasks/task.ts";
 import { shortIds } from "../../../integrate/earlier-work.ts";
+import { parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { droppedPaths } from "../../../integrate/provenance/later-versions.ts";
 import { otherWorktreeReflogs } from "../../../integrate/provenance/other-reflogs.ts";
 import type { Classified } from "../../../integrate/provenance/survey.ts";
@@ -42,7 +44,19 @@ export function assertNotAmended(
   for (const { oid, subject, amendedAs } of amended) {
     const version = amendedAs!.findLast((one) => isIn(heads, one));
     if (version === undefined || isIn([...included, ...waiting], oid)) continue;
-    const paths = droppedPaths(objects, oid, version);
+    // A split leaves the rest in a later commit of that branch.
+    const lower = heads.filter((tip) =>
+      contains(context, tip, version) && !contains(context, tip, oid)
+    );
+    const differing = treePaths(objects).differences(
+      summaryOf(objects, version).tree,
+      summaryOf(objects, request.candidate).tree,
+    ).map(({ path }) => path);
+    const lacking = lower.map((tip) => droppedPaths(objects, oid, tip));
+    const dropped = droppedPaths(objects, oid, version);
+    const paths = dropped.filter((path) =>
+      differing.includes(path) && lacking.every((some) => some.includes(path))
+    );
     if (paths.length === 0) continue;
     const [old, onto] = shortIds([oid, version]);
     const fact = `commit ${old} ${quoteTitle(subject)} was amended on another branch, ` +
@@ -52,8 +66,17 @@ export function assertNotAmended(
     const flags = { ...submitFlags(request, head), replace, after };
     const include = spell("submit", flags, { include: shortIds([...request.includes ?? [], oid]) });
     const branch = head === request.candidate ? "" : ` ${request.candidate}`;
-    const rebase = `git rebase --rebase-merges --onto ${onto} ${old}${branch} && ` +
-      spell("submit", flags, { candidate: null });
+    // The hint must keep what a later commit of that branch has taken up again.
+    const base = lower.find((_, i) => lacking[i]!.length < dropped.length) ?? version;
+    const [target] = shortIds([base]);
+    const isOnNewerBase = !parentsOf(objects, oid).every((one) => contains(context, base, one));
+    const rebase = isOnNewerBase && branch === ""
+      ? `${spell("submit", { candidate: target, noWait: false, background: false })} && ${
+        spell("sync")
+      } && ${spell("submit", flags)}`
+      : `git rebase --rebase-merges --onto ${target} ${old}${branch} && ${
+        spell("submit", flags, { candidate: null })
+      }`;
     throw new AgentqError("earlier-work", `nothing was queued: ${fact}`, {
       hint: `To land your work with the amended version, run ${rebase}\n` +
         `Only if what the amend took out should land after all, run ${include}`,
