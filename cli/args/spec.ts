@@ -92,7 +92,7 @@ export const GLOBAL_FLAGS: readonly FlagSpec[] = [
     name: "branch",
     kind: "text",
     value: "NAME",
-    description: "the branch to land on (default: the remote's HEAD, else main)",
+    description: "the branch to land on (default: agentq.json's, else the remote's HEAD)",
   },
   {
     name: "namespace",
