@@ -15,6 +15,7 @@ async function plan(commands, { folder = "", verifyCmd } = {}) {
     "yarn.lock": "",
     "dist/all.js": "",
     "src/api.js": "",
+    "lib/own.js": "",
     "README.md": "",
   };
   const steps = commands.map((run) => ({ run, "working-directory": folder || "." }));
@@ -59,6 +60,8 @@ test("any other comparison stays as the CI has it", async () => {
     assert.match(warnings.join(), /needs git.*"compare": true/);
   }
   const diff = "git diff --exit-code dist";
+  assert.deepEqual((await plan([BUILD, "git diff --exit-code lib", "yarn test"])).compared, []);
+  assert.deepEqual((await plan([BUILD, diff, "yarn build:api", "yarn test"])).compared, []);
   assert.deepEqual((await plan(["yarn test", diff])).verify, [`yarn test && ${diff}`]);
   assert.deepEqual((await plan([BUILD, diff], { verifyCmd: "true" })).compared, []);
 });

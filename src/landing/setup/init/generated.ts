@@ -1,8 +1,9 @@
 /** Replaces the CI's `git diff` after a build with an entry of `regenerate`. That needs no git, and sees new files. */
 import { CONFIG_FILE, type Regenerate } from "../../settings/branch-config.ts";
 import type { Command } from "./ci/types.ts";
-import { checkCommand, type Checked } from "./entries.ts";
+import { buildsInTests, checkCommand, type Checked } from "./entries.ts";
 import { patternFromTop } from "./installs.ts";
+import type { Project } from "./project.ts";
 
 export interface Comparisons {
   /** The packages' commands, without the calls of `git diff` that `regenerate` replaces. */
@@ -14,7 +15,7 @@ export interface Comparisons {
 const isBuild = ({ kinds }: Command): boolean =>
   kinds.includes("build") && !kinds.includes("tests");
 
-export function planComparisons(packages: readonly Checked[]): Comparisons {
+export function planComparisons(project: Project, packages: readonly Checked[]): Comparisons {
   const regenerate: Regenerate[] = [];
   const warnings: string[] = [];
   const checked = packages.map((one) => {
@@ -23,7 +24,10 @@ export function planComparisons(packages: readonly Checked[]): Comparisons {
     for (const [index, command] of commands.entries()) {
       const { diffs = [], comparedPaths } = command;
       if (diffs.length === 0 || !isBuild(command)) continue;
-      if (comparedPaths === undefined) {
+      // Every check is compared, so a later build must not write other files there.
+      const later = { ...one, commands: commands.slice(index + 1) };
+      const buildsAgain = later.commands.some(isBuild) || buildsInTests(project, later);
+      if (comparedPaths === undefined || buildsAgain) {
         warnings.push(
           `The check \`${
             diffs[0]

@@ -26,7 +26,10 @@ export const diffFrom = (packageFolder: string, { folder, text }: CiCommand): st
 const PLAIN =
   /^(--|HEAD|--(exit-code|quiet|stat|name-only|name-status|text|(no-)?color|no-ext-diff))$/;
 /** People write in these too, and `regenerate` would resolve their conflicts by running the build. */
-const SOURCES = /(^|\/)(src|[^/]*\.md|package\.json|go\.mod|Cargo\.toml|pyproject\.toml)$/;
+const SOURCES =
+  /(^|\/)([^/]*\.md|action\.ya?ml|package(-lock)?\.json|go\.mod|Cargo\.toml|pyproject\.toml)$/;
+/** A folder of another name, such as `lib` or `docs`, may also hold files that people write. */
+const OUTPUT_FOLDERS = /(^|\/)_*(dist|build|out|bundles?|compiled|gen|generated)_*(\/|$)/;
 
 /** The paths from the top that these commands compare. Undefined unless they name only a part of the package, and compare it exactly. */
 export function pathsComparedBy(
@@ -40,6 +43,7 @@ export function pathsComparedBy(
     return operands.map((word) => resolve(folder, word).replace(/\/$/, ""));
   });
   const isOutput = (path: string): boolean =>
-    pathWithin(path, packageFolder) === null && !SOURCES.test(path) && project.has(path);
+    pathWithin(path, packageFolder) === null && project.has(path) &&
+    (project.list(path).length > 0 ? OUTPUT_FOLDERS.test(path) : !SOURCES.test(path));
   return paths.every(isOutput) ? [...new Set(paths)] : undefined;
 }
