@@ -25,15 +25,15 @@ const filesIn = (folder) =>
     !fs.lstatSync(join(folder, path)).isDirectory()
   ).sort();
 
-test("a failed run keeps its new files, but no cache, link or local file", async () => {
+test("a failed run keeps its new files, but no cache, link, local file or secret", async () => {
   const { check, clone, state } = await branch({
     "agentq.json": JSON.stringify({ requires: "0.15", localFiles: [".env"] }),
     ".gitignore": ".env\nnode_modules\ndist\n",
   });
-  write(clone, ".env", "NAME=value\n");
+  write(clone, ".env", "API_TOKEN=q7Lm2Xr9Vb4Kp8Zt\n");
   const { kept, report } = await check(
     "test -e .env && mkdir dist node_modules && echo shot >dist/é.png && touch new node_modules/x; " +
-      "ln -s README link; mkfifo pipe; echo more >>README; exit 1",
+      "cp .env .env.test; ln -s README link; mkfifo pipe; echo more >>README; exit 1",
   );
   assert.deepEqual(filesIn(kept.folder), ["dist/é.png", "new"]);
   assert.equal(fs.readFileSync(join(kept.folder, "dist/é.png"), "utf8"), "shot\n");

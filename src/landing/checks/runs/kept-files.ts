@@ -4,7 +4,7 @@
  *   <id>.log.files/        copies, under their paths in the checkout
  *   <id>.log.files.json    their size; it is written last
  *
- * They are not redacted. So no report names or quotes them, and they stay on this machine.
+ * A small file that holds a known secret is left out, but none is redacted. So no report names or quotes them, and they stay on this machine.
  */
 import fs from "node:fs";
 import { posix } from "node:path";
@@ -24,12 +24,18 @@ export interface KeptFiles {
   readonly omitted: number;
 }
 
-/** Takes first the files that `output` names, and then the newest. It never throws. */
+const MAX_SEARCHED_BYTES = 64 * 1024;
+
+/**
+ * Takes first the files that `output` names, and then the newest. It never throws.
+ * @param hide redacts the secrets that the run knows
+ */
 export function keepNewFiles(
   checkout: RunCheckout,
   { cache }: Check,
   log: string,
   output: string,
+  hide: (text: string) => string = (text) => text,
 ): void {
   const folder = keptFolderOf(log);
   const isKept = quietly(() => {
@@ -47,9 +53,14 @@ export function keepNewFiles(
     for (const { path, size } of found) {
       if (count === KEPT_LIMITS.count || bytes + size > KEPT_LIMITS.bytes) continue;
       // A check may have made the file unreadable.
-      if (!quietly(() => copies.createFile(path, files.readFile(path), false))) continue;
-      bytes += size;
-      count++;
+      quietly(() => {
+        const content = files.readFile(path);
+        const text = size <= MAX_SEARCHED_BYTES ? new TextDecoder().decode(content) : "";
+        if (hide(text) !== text) return;
+        copies.createFile(path, content, false);
+        bytes += size;
+        count++;
+      });
     }
     const record = JSON.stringify({ bytes, omitted: found.length - count });
     fs.writeFileSync(keptRecordOf(log), record, { mode: 0o600 });
