@@ -65,7 +65,6 @@ export function ignoredOptionsOf(
   const other = [
     ...(verifyCmd !== null && verifyCmd !== its.verifyCmd ? ["--verify-cmd"] : []),
     ...(title !== null && title !== its.title ? ["--title"] : []),
-    ...(body && body !== its.body ? ["body of -m"] : []),
     ...(drops.some((path) => !its.drops.includes(path)) ? ["--drop"] : []),
     ...(accepts.some((id) => !its.accepts?.includes(id)) ? ["--accept"] : []),
     ...(includes.some((oid) => !its.includes?.includes(oid)) ? ["--include"] : []),
@@ -75,9 +74,13 @@ export function ignoredOptionsOf(
     ...(merge && !its.merge ? ["--merge"] : []),
     ...(pr !== undefined && pr !== its.pr ? ["--pr"] : []),
   ];
-  return other.length === 0 ? [] : [
-    `ticket ${ticket} was submitted without this ${other.join(", ")} and cannot be changed. ` +
-    "To queue a new ticket, add --again.",
+  const lacking = `ticket ${ticket} was submitted without this`;
+  return [
+    ...other.length === 0 ? [] : [
+      `${lacking} ${other.join(", ")} and cannot be changed. To queue a new ticket, add --again.`,
+    ],
+    // A second ticket would find nothing to land.
+    ...body && body !== its.body ? [`${lacking} body of -m, and lands without it.`] : [],
   ];
 }
 

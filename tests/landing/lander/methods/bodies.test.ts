@@ -31,3 +31,16 @@ test("a marker in the body does not skip the CI of the commits", async () => {
   await branch.land(branch.commit(branch.base, "Add a", { a: "1" }), { body: "[skip ci]" });
   assert.match(branch.log("%B")[0], /\(skip ci\)/);
 });
+
+for (const method of ["squash", "rebase"]) {
+  test(`a ${method} adds only the part of the body that no commit has`, async () => {
+    const branch = await newBranch({ requires: "0.15", method });
+    const first = branch.commit(branch.base, "Start\n\nIt was slow,\nand is not now.", { a: "1" });
+    const body = "It was slow, and\nis not now.\nCloses #8";
+    await branch.land(branch.commit(first, "Finish", { a: "2" }), { body });
+    assert.deepEqual(branch.log("%B").join().match(/slow|Closes #8/g).sort(), [
+      "Closes #8",
+      "slow",
+    ]);
+  });
+}

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
-import { hasBody } from "../../../integrate/merge-commit.ts";
+import { bodyBeyond } from "../../../integrate/merge-commit.ts";
 import { requirementOfClone } from "../../../settings/read-requirement.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import { checkRequest, type SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
@@ -26,7 +26,7 @@ export function withGivenBody(
 ): SubmitRequest {
   const body = message.trim().split(/\r?\n/).slice(1).join("\n").replace(/^\s*\n/, "");
   const existing = commitMessage(parseCommit(repository.objects.read(described).data, described));
-  const isNew = !hasBody(existing, body);
+  const isNew = bodyBeyond(existing, body) !== "";
   const isUsed = isNew && isEnabled(requirementOfClone(repository), "messageBodies");
   if (isUsed) checkRequest({ ...request, body });
   else if (isNew) {
