@@ -68,6 +68,14 @@ test("merges and rebuilt commits that the clone has pushed stay its own when it 
     assert.deepEqual(files(), ["four", "later", "one", "three"]);
   }));
 
+test("--merge answers for what the clone has merged from another remote", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada("save Upstream upstream");
+    await ben(`git pull --no-ff ${ada.dir} main; save Own own; agentq submit`, 1);
+    await ben("agentq submit --merge");
+    assert.deepEqual(files(), ["own", "upstream"]);
+  }));
+
 test("below level 0.15, fetched commits land as before", () =>
   withWorld(async ({ ada, ben, files }) => {
     await ada(

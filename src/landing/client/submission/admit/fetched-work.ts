@@ -13,7 +13,7 @@ import { orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { quoteTitle } from "../../../clone/tasks/naming.ts";
 import { isInQueue } from "../../../clone/tasks/task.ts";
 import { shortIds } from "../../../integrate/earlier-work.ts";
-import { addsNothing, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { addsNothing, parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { sortByOrigin } from "../../../integrate/provenance/fetched.ts";
 import { requirementAt } from "../../../settings/read-requirement.ts";
 import { isEnabled } from "../../../settings/requires.ts";
@@ -57,6 +57,7 @@ export async function askAboutFetched(
     ...tasks.flatMap(({ tickets }) =>
       tickets.flatMap((one) => one.ticket === null ? [] : one.candidate)
     ),
+    ...request.merge ? commits.flatMap((oid) => parentsOf(clone.objects, oid).slice(1)) : [],
     // These flags answer the question about the origin's other branches.
     ...request.merge || request.flatten
       ? branchesWith(admission, fetched).map(({ tip }) => tip)
@@ -93,11 +94,15 @@ async function unlandedAmong(
   } catch (error) {
     if (!isAgentqError(error, "object-missing", "unrelated-histories")) throw error;
   }
-  const landed: Oid[] = [];
-  for (const oid of newestOf(clone, commits)) {
-    if (await reaches(context, session.origin, session.snapshot.tip!, oid)) landed.push(oid);
+  const pending = new Set(newestOf(clone, commits));
+  let [left, asked] = [[...commits], 0];
+  for (const oid of pending) {
+    if (!left.includes(oid) || ++asked > MAX_SET_ASIDE + 1) continue;
+    if (await reaches(context, session.origin, session.snapshot.tip!, oid)) {
+      left = left.filter((one) => !contains(context, oid, one));
+    } else for (const parent of parentsOf(clone.objects, oid)) pending.add(parent);
   }
-  return commits.filter((oid) => !landed.some((one) => contains(context, one, oid)));
+  return left;
 }
 
 function question(
