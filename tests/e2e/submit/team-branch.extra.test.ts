@@ -134,6 +134,16 @@ test("the resolution of a conflict with a ticket ahead goes to that ticket's bra
     ]);
   }));
 
+test("work after a release that waits for approval is not led to main", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada(`sed -i 's/^{/{ "branch": "dev", "review": ["version"],/' agentq.json; save Move
+      git push origin main main:dev; git switch dev`);
+    const held = await ada("save Release version; agentq submit --branch main", 1);
+    assert.match(held, /meanwhile, run agentq start$/m);
+    await ada("echo x > next; agentq submit -m Next", 64);
+    assert.deepEqual(filesOf(origin, "main"), []);
+  }));
+
 test("a clone that has not seen the team move follows it, and a missing branch stops the change", () =>
   withWorld(async ({ ada, ben, origin }) => {
     const name = `sed -i 's/^{/{ "branch": "dev",/' agentq.json; save Move`;

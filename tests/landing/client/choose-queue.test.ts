@@ -18,6 +18,7 @@ test("a flag wins over a line, a line over the configuration, and that over task
       [{ line: { ...line, rival: "main" } }, ["main", "line"]],
       [{ given: "config", task, tickets: ["ticket"] }, "config"],
       [{ task }, "task"],
+      [{ task: { ...task, rival: "dev" } }, ["dev", "task"]],
       [{ tickets: ["ticket"] }, "ticket"],
       [{ tickets: ["ticket", null] }, null],
     ]

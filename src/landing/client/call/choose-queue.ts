@@ -7,8 +7,10 @@ export interface QueueFacts {
   readonly isNamed: boolean;
   /** The branch of the worktree's line, and any other that HEAD has commits of. */
   readonly line?: { readonly branch: string; readonly rival: string | null } | undefined;
-  /** The open task, of another branch than the default one, that the commit continues. */
-  readonly task?: { readonly label: string; readonly branch: string } | undefined;
+  /** The open task, of another branch than the default one, that the commit continues, and the branch of new work on top. */
+  readonly task?:
+    | { readonly label: string; readonly branch: string; readonly rival?: string }
+    | undefined;
   /** The branches on which this clone has the ticket. Null stands for the default branch. */
   readonly tickets?: readonly (string | null)[] | undefined;
 }
@@ -29,6 +31,12 @@ export function chooseQueue({ given, isNamed, line, task, tickets = [] }: QueueF
     };
   }
   if (given !== null) return { branch: given };
+  if (task?.rival) {
+    return {
+      question: `HEAD has ${task.label}, which has not landed, but new work is for ${task.rival}`,
+      branches: [task.rival, task.branch],
+    };
+  }
   if (task) {
     return { branch: task.branch, reason: `${task.label} is for the branch ${task.branch}` };
   }

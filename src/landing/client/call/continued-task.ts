@@ -7,6 +7,7 @@ import { holds, orElse } from "../../clone/tasks/holdings.ts";
 import { labelOf } from "../../clone/tasks/naming.ts";
 import { continuesReopened } from "../../clone/tasks/reopened.ts";
 import { isOpen, lastTicket, type Task } from "../../clone/tasks/task.ts";
+import { lastNamedBranch, lastSeenHead } from "../../clone/working-copy/last-seen-default.ts";
 import { lastSeenTip } from "../../clone/working-copy/switch/lines.ts";
 import { readNotes } from "../../clone/working-copy/switch/notes.ts";
 import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
@@ -69,8 +70,17 @@ export function continuedTask(
   const { task: resolved, resolving } = readNotes(clone).detour ?? {};
   const isResolution = resolving && holds(clone, commit, resolving.ours) &&
     parents.some((one) => holds(clone, one, resolving.theirs));
-  const task = tasks.find(({ name }) => name === named) ?? reopenedTask(context) ??
-    tasks.find(({ name }) => isResolution && name === resolved) ??
-    tasks.find(isContinued);
-  return task && isElsewhere(task) ? { label: labelOf(task), branch: task.branch! } : undefined;
+  const meant = tasks.find(({ name }) => name === named) ?? reopenedTask(context) ??
+    tasks.find(({ name }) => isResolution && name === resolved);
+  const task = meant ?? tasks.find(isContinued);
+  if (task === undefined || !isElsewhere(task)) return undefined;
+  // A commit on top of a stopped release may be its repair, or the team's next task.
+  const isInDoubt = !meant && !rewritten.has(task.head) && parents.length === 1 &&
+    task.branch === lastSeenHead(clone, remote);
+  const rival = isInDoubt && lastNamedBranch(clone, remote);
+  return {
+    label: labelOf(task),
+    branch: task.branch!,
+    ...(rival && rival !== task.branch && { rival }),
+  };
 }
