@@ -14,7 +14,7 @@ const FAULTS = {
   "across a suspect": ["train/train.ts", "suspects.push(car.number);", "{}"],
   "no pass covers across a ticket": ["train/train.ts", "suspects.push(car.number);", "{}"],
   "holds runs only once": ["train/plan.ts", "control.machine === machine || ", ""],
-  "one sick machine's word": ["train/watch-failure.ts", "!isOneMachineEnough", "false"],
+  "one sick machine's word": ["train/watch-failure.ts", "|| isOneMachineEnough", "|| true"],
   "only once its failure is repeated": [
     "train/guesses.ts",
     "isRepeated(car, own, all) ?",
