@@ -53,8 +53,8 @@ export async function fetchSetting(
     await objects.ensure([tip], signal);
     return await objects.withLazyFetch(() => read(objects), signal);
   } catch (error) {
-    // The history of a shallow origin ends at a boundary that only a lander asks for.
-    if (!isAgentqError(error, "object-missing")) throw error;
+    // Only a lander asks for a shallow origin's boundary, and the call explains an unusable state directory itself.
+    if (!isAgentqError(error, "object-missing", "io-error", "state-unavailable")) throw error;
     return await fetchSetting(context, origin, tip, false, signal);
   }
 }
