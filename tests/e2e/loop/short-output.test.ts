@@ -38,7 +38,9 @@ scenario("a landing says nothing about the failing ticket ahead of it", async ()
   assert.deepEqual(await output(ada, "submit", "--no-wait"), [RULES, "ticket 0: ID is queued"]);
   agentCommit(ben, { good: "x\n" });
   // Whether the ticket has to wait for that run depends on timing.
-  const lines = (await output(ben, "submit")).filter((line) => !line.startsWith("ticket 1 waits "));
+  const lines = (await output(ben, "submit")).filter((line) =>
+    !/^ticket 1 (was in a failed run, and )?waits /.test(line)
+  );
   assert.deepEqual(lines, [
     "queued ID as ticket 1",
     "ticket 1: landed ID as ID on ID",

@@ -79,7 +79,10 @@ overOne(
     pushed(origin, cart("  int LATE = 4;\n"));
     await committed(first, cart("  void save() {}\n"), "Save carts");
     await runJson(first, ["submit"]);
-    assert.match(git(origin.dir, "show", "main:Cart.java"), /LATE = 4;\n {2}void save/);
+    assert.match(
+      git(origin.dir, "show", "main:Cart.java"),
+      /void save\(\) \{\}\n {2}int LATE = 4;/,
+    );
     await committed(second, cart("  int TORN = 4;\n"), "Add a code");
     const { stdout, stderr } = await run(second, ["submit"]);
     assert.match(stdout + stderr, /Cart\.java:3-\d+.*: both sides add a value here\n/);
