@@ -53,8 +53,10 @@ export async function fetchSetting(
     await objects.ensure([tip], signal);
     return await objects.withLazyFetch(() => read(objects), signal);
   } catch (error) {
-    // Only a lander asks for a shallow origin's boundary, and the call explains an unusable state directory itself.
-    if (!isAgentqError(error, "object-missing", "io-error", "state-unavailable")) throw error;
+    // Only a lander asks for a shallow origin's boundary, and the call explains unusable or damaged state itself.
+    if (
+      !isAgentqError(error, "object-missing", "io-error", "state-unavailable", "repository-corrupt")
+    ) throw error;
     return await fetchSetting(context, origin, tip, false, signal);
   }
 }

@@ -38,7 +38,8 @@ export async function run(
   context.rateLimitWaitMs = options.watch ? Infinity : 3_600_000;
   const submissions = await outboxOrNull(context);
   const listed = await submissions?.list({ undelivered: true });
-  context.needsTip = "for-lander";
+  // In a full clone, only the lander fetches the tip, because it also records a shallow origin's boundary.
+  if (context.repositoryOrNull()?.shallow.size !== 0) context.needsTip = "for-lander";
   const session = await openSession(context);
   if (session.snapshot.unacked === 0) await assertNotRewound(context, session);
   const { snapshot, failed } = submissions
