@@ -60,7 +60,7 @@ export function compareTracked(
   }
 }
 
-/** Files with a filter do not count, because `git lfs pull` is meant to replace them. Nor do unreadable ones. */
+/** Files with a filter do not count, because `git lfs pull` replaces them. Nor do unreadable ones. */
 export function changedFiles(checkout: FilledCheckout): string[] {
   let changes: FileChange[] = [];
   quietly(() => changes = compareTracked(checkout));

@@ -16,7 +16,7 @@ export interface LocalRuns extends CheckProvider<RunRequest, LocalRun> {
   untilEnd(signal: AbortSignal): Promise<void>;
 }
 
-/** A detached waiter calls the lander anew for each ticket that it gains, and its runs outlast those calls. */
+/** A detached waiter calls the lander again for each ticket that it gains, and its runs outlast those calls. */
 const startedWith = new WeakMap<Runner, Set<string>>();
 
 export function createLocalRuns(runner: Runner, clock: Clock): LocalRuns {

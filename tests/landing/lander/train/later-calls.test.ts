@@ -1,4 +1,4 @@
-/** A detached waiter calls the lander anew for each ticket that it gains. */
+/** A detached waiter calls the lander again for each ticket that it gains. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { waitForTicket } from "../../../../src/landing/lander/loop/wait-for-ticket.ts";
