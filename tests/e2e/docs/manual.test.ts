@@ -71,7 +71,7 @@ test("a transcript may differ only in ids, times and omitted lines", () => {
 // Running them here would start this test again.
 test("the README's set-up commands are the ones that CI runs", () => {
   const [, block] = /^```sh\n([^]*?)\n```$/m.exec(read("README.md"));
-  const [demo, suite] = block.split("\n");
+  const [demo, suite] = block.split("\n").map((line) => line.replace(/ +#.*/, ""));
   assert.equal(demo, "./compile.sh && ./dist/agentq demo");
   assert.ok(statSync(join(ROOT, "compile.sh")).mode & 0o100);
   assert.match(read("compile.sh"), /^ *build dist\/agentq$/m);
