@@ -154,6 +154,7 @@ const RELEASES: Baseline[] = [
   { previous: "0.11.0", release: "0.12.0" },
   { previous: "0.12.0", release: "0.13.0" },
   { previous: "0.13.0", release: "0.14.0" },
+  { previous: "0.14.0", release: "0.15.0" },
 ];
 const OLDER = RELEASES.slice(0, -1);
 const BASELINES = [

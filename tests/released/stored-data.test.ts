@@ -399,6 +399,27 @@ since("0.14.0")("requested changes: both are read, and only a repair lands", (ve
   assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "test.txt", "waiting.txt"]);
 });
 
+since("0.15.0")("named branch: the waiting task and a new one land there", (version) => {
+  const { dir, json } = unpack(`${version}/named-branch`);
+  const [origin, clone] = [join(dir, "origin.git"), { cwd: "clone" }];
+
+  assert.equal(json(["wait", "1"], clone).outcome, "landed");
+  json(["start"], clone);
+  commit(join(dir, "clone"), "Go on", { "two.txt": "two\n" });
+  assert.equal(json(["submit"], clone).outcome, "landed");
+  const added = git(origin, "diff", "--name-only", "main", "dev").split("\n");
+  assert.deepEqual(added, ["one.txt", "two.txt", "waiting.txt"]);
+  assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json"]);
+});
+
+since("0.15.0")("spare: it serves a machine that can no longer install", (version) => {
+  const { dir, json } = unpack(`${version}/spare`);
+  writeFileSync(join(dir, "offline"), "");
+  commit(join(dir, "clone"), "Go on", { "one.txt": "one\n" });
+
+  assert.equal(json(["submit"], { cwd: "clone" }).outcome, "landed");
+});
+
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {
   const { dir } = unpack(`${version}/labels`);
   const repo = await startFake(github);

@@ -22,12 +22,12 @@ for (const version of Object.keys(RELEASED_COMMITS)) {
   });
 }
 
-test("the package exports the paths of 0.14.0 and no others", () => {
-  assert.deepEqual(subjects(current, "exports"), subjects(released("0.14.0"), "exports"));
+test("the package exports the paths of 0.15.0 and no others", () => {
+  assert.deepEqual(subjects(current, "exports"), subjects(released("0.15.0"), "exports"));
 });
 
-test("each path below src/ offers the names of 0.14.0 and no others", () => {
-  const pinned = released("0.14.0");
+test("each path below src/ offers the names of 0.15.0 and no others", () => {
+  const pinned = released("0.15.0");
   const paths = subjects(pinned, "exports").filter((subject) => subject !== "exports mod.ts");
   const namesIn = (surface: Surface) =>
     paths.flatMap((path) =>
@@ -37,7 +37,7 @@ test("each path below src/ offers the names of 0.14.0 and no others", () => {
 });
 
 test("the binary knows every released command", () => {
-  const commands = subjects(released("0.14.0"), "command");
+  const commands = subjects(released("0.15.0"), "command");
   assert.ok(commands.length > 43);
   for (const words of commands.map((subject) => subject.split(" ").slice(1))) {
     const { status, stdout } = spawnSync(binary(), [...words, "--help"], { encoding: "utf8" });

@@ -2,10 +2,10 @@
  * Writes tests/released/fixtures/VERSION/ with a released version. The committed files come from
  * commits cefbad5 (0.1.0), 78513e75 (0.2.0), 9dc396b4 (0.3.0), 03c3b74e (0.4.0), 5c02e3f7 (0.5.0),
  * ea6c0734 (0.6.0), feb46023 (0.7.0), defb6e5c (0.8.0), 405dcfdd (0.9.0), ae181677 (0.10.0),
- * 4b0fbb64 (0.11.0), 565d6ed5 (0.12.0), 8806f79d (0.13.0) and 8d2f3b3d (0.14.0).
+ * 4b0fbb64 (0.11.0), 565d6ed5 (0.12.0), 8806f79d (0.13.0), 8d2f3b3d (0.14.0) and 87be869b (0.15.0).
  * Never write them again to make a test pass.
  *
- *   git worktree add ../released 8d2f3b3d && ../released/compile.sh
+ *   git worktree add ../released 87be869b && ../released/compile.sh
  *   bun tests/released/write-fixtures.ts ../released
  */
 import assert from "node:assert/strict";
@@ -349,6 +349,41 @@ function writeRequestedChanges(): void {
   archive("requested-changes", dir, "origin.git", "clone", "state");
 }
 
+/** The settings name the branch dev, although the origin's HEAD is main. Task 0 has landed there, and task 1 waits. */
+function writeNamedBranch(): void {
+  const settings = { requires: "0.15", branch: "dev", verify: ["true"], method: "squash" };
+  const { dir, clone, submit } = landingPlace({ "agentq.json": JSON.stringify(settings) });
+  git(clone, "push", "-q", "../origin.git", "main:dev");
+  submit({ "one.txt": "one\n" }, []);
+  submit({ "waiting.txt": "waiting\n" }, ["--no-wait"]);
+  archive("named-branch", dir, "origin.git", "clone", "state");
+}
+
+/**
+ * `warm` installed the branch's lock file. A try then installed another and failed its check, so the first installation
+ * is a spare. The file /mnt/offline makes an install fail.
+ */
+function writeSpare(): void {
+  const settings = {
+    requires: "0.15",
+    setup: { run: "test ! -e /mnt/offline && mkdir -p deps && cp lock deps", inputs: ["lock"] },
+    cache: ["deps"],
+    verify: ["cmp lock deps/lock && grep -q 1 lock"],
+    method: "squash",
+  };
+  const { dir, clone, first, agentq } = landingPlace({
+    "agentq.json": JSON.stringify(settings),
+    ".gitignore": "deps\n",
+    "lock": "1\n",
+  });
+  agentq(["warm"]);
+  commit(clone, "Update", { lock: "2\n" });
+  agentq(["try"], 1);
+  git(clone, "reset", "-q", "--hard", first);
+  assert.match(String(execFileSync("find", [dir, "-name", "spare.json"])), /spare/);
+  archive("spare", dir, ".");
+}
+
 /** Pull request 1 was refused and has its comment. Pull request 2 has a ticket in the paused queue. */
 async function writeLabels(): Promise<void> {
   const repo = await startFake(github);
@@ -419,6 +454,8 @@ writeEarlyProbes();
 writeContainers();
 writeReceipt();
 writeRequestedChanges();
+writeNamedBranch();
+writeSpare();
 writeChains("chains", "sha1");
 writeChains("sha256", "sha256");
 writeTaskNotes();
