@@ -1,2 +1,2 @@
 /** The version of this build. It repeats package.json, so that no start has to read that file. */
-export const VERSION: string = "0.15.0";
+export const VERSION: string = "0.16.0";

@@ -9,7 +9,7 @@ import { makeOrigin, pushOutside } from "../e2e/harness/origin.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { git } from "../helpers/git.ts";
 import { releasedBinary } from "../helpers/released.ts";
-import { size } from "../helpers/size.ts";
+import { sample, size } from "../helpers/size.ts";
 
 function fleet(verify, contents) {
   const settings = { verify, parallel: 4, batch: 8, method: "squash" };
@@ -31,9 +31,10 @@ const OLDER = [
   "0.11.0",
   "0.12.0",
   "0.13.0",
+  "0.14.0",
 ];
 
-for (const version of [...size(["0.5.0"], OLDER), "0.14.0"]) {
+for (const version of [...size(["0.5.0"], OLDER), "0.15.0"]) {
   scenario(`${version} and this version land in one parallel queue`, async () => {
     const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
     const old = { binary: releasedBinary(version) };
@@ -65,8 +66,8 @@ const SHARED_LEVELS = [
   ...size([], [["0.9", "0.9.0"], ["0.9", "0.10.0"], ["0.11", "0.11.0"], ["0.12", "0.12.0"], [
     "0.13",
     "0.13.0",
-  ]]),
-  ["0.13", "0.14.0"],
+  ], ["0.13", "0.14.0"]]),
+  ["0.15", "0.15.0"],
 ];
 
 for (const [level, version] of SHARED_LEVELS) {
@@ -92,7 +93,28 @@ for (const [level, version] of SHARED_LEVELS) {
   });
 }
 
-for (const version of [...size([], ["0.12.0", "0.13.0"]), "0.14.0"]) {
+const LEVELS = ["0.4", "0.5", "0.6", "0.7", "0.8", "0.9", "0.11", "0.12", "0.13", "0.15"];
+
+for (const requires of sample(LEVELS, 4)) {
+  scenario(`at level ${requires}, 0.15.0 and this version land each other's tickets`, async () => {
+    const settings = { requires, verify: ["! grep -qs bad change-*"], method: "squash" };
+    const origin = makeOrigin({ files: { "agentq.json": JSON.stringify(settings) } });
+    const old = { binary: releasedBinary("0.15.0") };
+    for (const [name, author, lander] of [["old", old, {}], ["new", {}, old]]) {
+      for (const [content, status] of [["good", 0], ["bad", 1]]) {
+        const agent = makeAgent(origin);
+        agentCommit(agent, { [`change-${name}-${content}`]: content });
+        const { ticket } = await runJson(agent, ["submit", "--no-wait"], 0, author);
+        await runJson(makeAgent(origin), ["land"], 0, lander);
+        await runJson(agent, ["wait", String(ticket)], status, author);
+      }
+    }
+    const files = git(origin.dir, "ls-tree", "--name-only", "main").split("\n");
+    assert.deepEqual(files, ["agentq.json", "change-new-good", "change-old-good"]);
+  });
+}
+
+for (const version of [...size([], ["0.12.0", "0.13.0", "0.14.0"]), "0.15.0"]) {
   scenario(`${version} and this version finish each other's jobs in the origin`, async () => {
     const origin = makeOrigin();
     const agent = makeAgent(origin);
@@ -146,6 +168,12 @@ scenario(
   },
 );
 
+scenario("0.15.0 and this version use each other's installation", async () => {
+  const old = { binary: releasedBinary("0.15.0") };
+  const changes = [[old], [{}], [{}, UPDATE], [old]];
+  assert.deepEqual(await countInstalls(".git", changes), [1, 1, 2, 2]);
+});
+
 // Unlike 0.13.0, this version ignores the ".git" of a URL when it names a pool of checkouts. Neither reads the other's
 // record of a setup, so in a shared checkout each change of version installs again.
 for (
@@ -173,6 +201,7 @@ const TOO_OLD = [
   ["0.13", "0.12.0"],
   ["0.14", "0.13.0"],
   ["0.15", "0.14.0"],
+  ["0.16", "0.15.0"],
 ];
 
 for (const [requires, version] of [...size([TOO_OLD[0]], TOO_OLD.slice(0, -1)), TOO_OLD.at(-1)]) {
