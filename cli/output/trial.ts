@@ -20,9 +20,14 @@ function outputLines({ outcome, output, isSetup }: StepResult, room: number): st
 
 const indented = (line: string): string => `    ${line}`.trimEnd();
 
+const offerLines = (patterns: readonly string[]): string[] => [
+  "No check read these documents. Unless a check needs them to exist, let changes to them land at once with this in agentq.json:",
+  `  "unchecked": [${patterns.map((pattern) => JSON.stringify(pattern)).join(", ")}]`,
+];
+
 export function trialLines({ trial, hosted }: InitDocument): string[] {
   if (trial === undefined) return [];
-  const { outcome, report, advice, steps = [], isPartial, usedCache } = trial;
+  const { outcome, report, advice, steps = [], isPartial, usedCache, suggestedUnchecked } = trial;
   if (outcome === "unchecked") return [`The checks were not tried. ${escapeLine(report)}`];
   const failures = steps.filter((step) => step.outcome !== "passed").length;
   const room = Math.max(FAILURE_LINES.each, Math.floor(FAILURE_LINES.total / (failures || 1)));
@@ -33,6 +38,7 @@ export function trialLines({ trial, hosted }: InitDocument): string[] {
       ? `${subject} pass in a clean checkout.${hosted ? " Those of the host were not run." : ""}`
       : `${subject} fail in a clean checkout.`,
     ...usedCache ? ["It had the caches of an earlier run, which --clean deletes."] : [],
+    ...suggestedUnchecked ? offerLines(suggestedUnchecked) : [],
     ...advice.map(escapeLine),
   ];
 }

@@ -51,6 +51,7 @@ scenario("every command in the instructions does what they say", async () => {
   const config = { ...JSON.parse(read(main, "agentq.json")), protect: ["test.sh"] };
   write(main.dir, "agentq.json", JSON.stringify(config));
   await follow(main, "agentq init");
+  await follow(main, "agentq init --try");
   await follow(main, "agentq init --try --only TEXT");
   await follow(main, "agentq init --try --clean");
   await land(main);

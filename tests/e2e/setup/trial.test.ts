@@ -22,7 +22,9 @@ scenario(
     ];
     const before = state();
     const { status, stdout } = await run(agent, ["init", "--try"]);
-    assert.deepEqual([status, stdout.replace(/ +[\d.]+s /, " TIME ")], [
+    // The offer depends on the file system. See unread-documents.test.ts.
+    const shown = stdout.replace(/^No check read.*\n.*\n/m, "").replace(/ +[\d.]+s /, " TIME ");
+    assert.deepEqual([status, shown], [
       0,
       `Checks that every change must pass:
   tests   make test

@@ -27,7 +27,8 @@ export interface CheckRepository {
   readonly files: Readonly<Record<string, string | Uint8Array | null>>;
 }
 
-export const hooksOfCheck = (gitDir: string): string => join(gitDir, NAME, "hooks");
+export const fileOfCheck = (gitDir: string, name: string): string => join(gitDir, NAME, name);
+export const hooksOfCheck = (gitDir: string): string => fileOfCheck(gitDir, "hooks");
 
 const pointerTo = (gitDir: string): string => `gitdir: ${gitDir}\n`;
 

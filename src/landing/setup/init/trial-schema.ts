@@ -11,6 +11,10 @@ export const trial = z.object({
   isPartial: z.optional(z.boolean()),
   /** The checkout kept the installation or the caches of an earlier run. */
   usedCache: z.optional(z.boolean()),
+  suggestedUnchecked: z.optional(z.array(z.string())).register(z.globalRegistry, {
+    description:
+      'A value for "unchecked" in agentq.json: patterns for the documents that no check read.',
+  }),
   /** The likely causes of a failure, with their remedies. */
   advice: z.array(z.string()),
 });

@@ -1,0 +1,56 @@
+/** Compares `unchecked` with the documents that the commands of a trial have read. */
+import { nameFiles } from "../../checks/runs/changed-files.ts";
+import { DOCUMENT_ENDINGS } from "../../checks/runs/read-documents.ts";
+import type { Reads } from "../../checks/runs/types.ts";
+import { allExcept, type BranchConfig } from "../../settings/branch-config.ts";
+import { pathMatcher } from "../../settings/path-patterns.ts";
+import { isEnabled } from "../../settings/requires.ts";
+import { inputsOfSetup } from "../../settings/runtime-files.ts";
+
+/** A whole folder would cover later code, and `*.md` later prompts and fixtures. */
+const PLACES = ["/*", "/docs/**/*", "/doc/**/*", "/.changeset/*"];
+
+/**
+ * The patterns that match only documents which no check has read.
+ * @param paths the files of the commit
+ * @param reads of every command of a trial that passed
+ */
+export function suggestUnchecked(
+  config: BranchConfig,
+  paths: readonly string[],
+  reads: readonly Reads[],
+): string[] {
+  const { checks, unchecked, setup, hosted } = config;
+  if (unchecked || hosted || setup?.inputs.includes("**")) return [];
+  if (!isEnabled(config, "plainSettings")) return [];
+  const affected = reads.filter(({ position }) => checks[position]!.paths === null);
+  if (affected.length === 0 || affected.some(({ usedGit }) => usedGit)) return [];
+  const unread = affected.map((one) => new Set(one.unread));
+  return PLACES.flatMap((place) =>
+    DOCUMENT_ENDINGS.flatMap((ending) => {
+      const matches = pathMatcher([place + ending]);
+      const covered = paths.filter((path) => path.includes(ending) && matches(path));
+      const isUnread = covered.every((path) => unread.every((one) => one.has(path)));
+      return covered.length > 0 && isUnread ? [place + ending] : [];
+    })
+  );
+}
+
+/** A warning for each command that has read an unchecked document, and would not run for a change to it. */
+export function warningsOfReads(config: BranchConfig, reads: readonly Reads[]): string[] {
+  const { checks, unchecked } = config;
+  if (unchecked === undefined) return [];
+  const [isUnchecked, isInput] = [pathMatcher(unchecked), pathMatcher(inputsOfSetup(config))];
+  return reads.flatMap(({ position, command, read, usedGit }) => {
+    const paths = checks[position]!.paths!;
+    const runsFor = pathMatcher(paths);
+    const missed = read.filter((path) => isUnchecked(path) && !runsFor(path) && !isInput(path));
+    if (usedGit || missed.length === 0) return [];
+    const remedy = String(paths) === String(allExcept(unchecked))
+      ? 'Narrow "unchecked", or give that check "paths": ["**"].'
+      : 'Widen the "paths" of that check.';
+    return `the check ${JSON.stringify(command)} read ${
+      nameFiles(missed.map((path) => ({ path })))
+    }, which "unchecked" lets land without it. ${remedy}`;
+  });
+}
