@@ -77,6 +77,16 @@ const MERGED = [
   ["Java tests", JAVA, "  @ParameterizedTest\n  @ValueSource(ints = {\n    1,\n  })\n  void NAME404() {}\n"],
   ["Java fields", JAVA, "  private Map<A, List<B>>[] NAME;\n"],
   ["different routes", JAVA, '  @GetMapping("/NAME") void NAME() {}\n'],
+  ["routes of two HTTP methods", JAVA, "  @GetMapping void b() {}\n", "  @PostMapping void c() {}\n"],
+  ["routes with a separate path", JAVA, '  @GET @Path("/NAME") void NAME() {}\n'],
+  ["C# routes with a separate path", CS, '    [HttpGet, Route("NAME")]\n    void NAME() {}\n'],
+  ["database queries", KT, "  @Delete fun NAME(row: Row)\n"],
+  ["a companion beside an object", KT, "  companion object {}\n", "  object c {}\n"],
+  ["PHP properties that differ in case", PHP, "  private $id;\n", "  private $ID;\n"],
+  ["a PHP method beside a constant", PHP, "  function id() {}\n", "  const ID = 1;\n"],
+  ["a Ruby reader beside a writer", RB, "    attr_reader :b, :c\n", "    def c=(x)\n    end\n"],
+  ["a class method beside a method", RB, "    def self.b\n    end\n", "    def b\n    end\n"],
+  ["different class methods", RB, "    def self.b\n    end\n", "    class << self\n      def c\n      end\n    end\n"],
   ["C# methods", CS, '    [Fact]\n    public void NAME()\n    {\n      F(@"C:\\");\n    }\n'],
   ["C# properties", CS, "    public int NAME { get; set; }\n"],
   ["C# imports", ["A.cs", "~\nclass A {}\n"], "using NAME.Text;\n"],
@@ -130,6 +140,18 @@ const CONFLICTS = [
   ["initializers", ORDER, JAVA, "  static {\n    NAME();\n  }\n"],
   ["one rank", ANNOTATION, JAVA, '  @Test(priority = 3, description = "NAME")\n  void NAME() {}\n'],
   ["one route", ANNOTATION, JAVA, '  @GetMapping("/x")\n  void NAME() {}\n'],
+  ["two routes without a path", ANNOTATION, JAVA, "  @GetMapping\n  void NAME() {}\n"],
+  ["an empty path beside none", ANNOTATION, KT, "  @PostMapping fun b() {}\n", '  @PostMapping("") fun c() {}\n'],
+  ["named routes without a path", ANNOTATION, CS, '    [HttpGet(Name = "NAME")]\n    void NAME() {}\n'],
+  ["two companions", NAME, KT, "  companion object NAME {\n    fun NAME() {}\n  }\n"],
+  ["a companion beside a named one", NAME, KT, "  companion object {}\n", "  private companion object c {}\n"],
+  ["PHP methods that differ in case", NAME, PHP, "  function getId() {}\n", "  public function getID() {}\n"],
+  ["PHP imports that differ in case", NAME, ["A.php", "<?php\n\nuse A;\n~"], "use B\\Url;\n", "use C\\URL;\n"],
+  ["a later name of attr_reader", NAME, RB, "    attr_reader :b, :c\n", "    def c\n    end\n"],
+  ["the writer of attr_accessor", NAME, RB, "    attr_accessor :b\n", "    def b=(x)\n    end\n"],
+  ["a method of class << self", NAME, RB, "    def self.b\n    end\n", "    class << self\n      def b(x)\n      end\n    end\n"],
+  ["an attribute of class << self", NAME, RB, "    def A.b\n    end\n", "    class << self\n      attr_reader :b\n    end\n"],
+  ["a module function", NAME, ["a.rb", "module M\n  module_function\n~end\n"], "  def self.b\n  end\n", "  def b\n  end\n"],
   ["hooks", ANNOTATION, JAVA, "  @BeforeEach\n  void NAME() {}\n"],
   ["one number for two migrations", "both sides add a name with the same number here", JAVA, "  void NAME2() {}\n"],
   ["fields that make a constructor", ORDER, ["A.java", "@Value\nclass A {\n  int a;\n~}\n"], "  int NAME;\n"],
@@ -182,6 +204,13 @@ describe("the conflict stays, and says why", () => {
       });
     });
   }
+
+  test("a new module_function would apply to the other side's method", () => {
+    const ruby = (top, name) =>
+      `module M\n${top}  def a\n  end\n${name && `  def ${name}\n  end\n`}end\n`;
+    const texts = [ruby("", ""), ruby("  module_function\n", "b"), ruby("", "c")];
+    assert.equal(merged("a.rb", texts).text, null);
+  });
 
   const java = (...members) => `class A {\n${members.map((one) => `  ${one}\n`).join("")}}\n`;
   // deno-fmt-ignore

@@ -1,4 +1,4 @@
-/** Turns a row of wider-languages.ts into a language. Whatever no pattern of the row matches is a statement. */
+/** Turns a row of declaration-patterns.ts into a language. Whatever no pattern of the row matches is a statement. */
 import {
   type Above,
   type Declaration,
@@ -34,6 +34,8 @@ export type Row = Omit<Language, "declarationOf"> & Partial<Language> & {
   readonly plainDecorator?: RegExp;
   /** Matches the comments and annotations of a method whose position counts. */
   readonly registering?: RegExp;
+  /** What a declaration takes besides the name that is written first. `code` has no annotations. */
+  readonly otherClaims?: (code: string, claims: readonly string[]) => string[];
 };
 
 /** A declaration whose outermost code is longer counts as a statement. */
@@ -46,6 +48,11 @@ const ANNOTATION = /[\w.:\\]+(?:\(\0*\))?/g;
 const HARMLESS = /^(?:Suppress\w*|Throws|OptIn|Deprecated|Obsolete|available|MethodImpl)\b/;
 /** Several of these run in some order: `@BeforeEach`, `[SetUp]`, `@Order(3)`, `@Test(priority = 3)` */
 const ORDERED = /^(?:Before|After|SetUp|TearDown|PostConstruct)|\b(?:order|priority)\s*[(=]/i;
+/** `@GetMapping`, `[HttpGet]`, `@GET`, `@Get`. `@Delete` is left out, because it is usually a database query. */
+const ROUTE =
+  /^(?:\w+\.)*(?:(Get|Post|Put|Patch|Delete|Request)Mapping|Http(Get|Post|Put|Patch|Delete)|(GET|POST|PUT|PATCH|DELETE|Get|Post|Put|Patch))(?:\(|$)/;
+/** No arguments, or only `"/"`, `path = ""` or `Name = "a"` */
+const NO_PATH = /^[\w.]+(?:\(\s*(?:(?:\w+\s*=\s*)?"\/?"|Name\s*=\s*"[^"]*")?\s*\))?$/;
 /** `@ParameterizedTest`, `[Fact]`, `#[tokio::test]` */
 const TEST_ANNOTATION = /^[\w.:]*(?:[tT]est|TestMethod|TestCase|Fact|Theory)\b/;
 /** `test_a`, `testA`, `Suite.TestA`, `BenchmarkA` */
@@ -156,6 +163,16 @@ function annotationClaims(annotation: string, isTest: boolean): string[] {
   return [annotation.replace(/\s+/g, ""), ...numbers].map((one) => `annotation ${one}`);
 }
 
+/** Two routes without a path, and with the same HTTP method, answer the same request. */
+function routeClaims(annotations: readonly string[]): string[] {
+  const isPath = (one: string) => /\b(?:Path|Route|ActionName)\(/.test(one) && !NO_PATH.test(one);
+  if (annotations.some(isPath)) return [];
+  return annotations.filter((one) => NO_PATH.test(one)).flatMap((one) => {
+    const method = ROUTE.exec(one)?.slice(1).find(Boolean);
+    return method ? [`annotation route ${method}`] : [];
+  });
+}
+
 export function languageOf(row: Row): Language {
   function declarationOf(
     own: string,
@@ -179,13 +196,21 @@ export function languageOf(row: Row): Language {
       annotations.some((one) => TEST_ANNOTATION.test(one));
     const taken = row.plainDecorator
       ? []
-      : annotations.flatMap((one) => annotationClaims(one, isTest));
+      : annotations.flatMap((one) => annotationClaims(one, isTest)).concat(
+        routeClaims(annotations),
+      );
     const review = (entry: Entry): Identity => {
       const { key, claims } = found.review?.(entry) ?? entry;
       // A number in the name of a test is no id.
       const kept = claims.filter((claim) => !isTest || !claim.startsWith("number "));
+      const others = row.otherClaims?.(code.slice(start), claims) ?? [];
       const kind = isRegistered ? "statement" : found.kind;
-      return { kind, key, claims: [...kept, ...taken], isInert: found.isInert && !isRegistered };
+      return {
+        kind,
+        key,
+        claims: [...kept, ...others, ...taken],
+        isInert: found.isInert && !isRegistered,
+      };
     };
     return { ...found, review };
   }

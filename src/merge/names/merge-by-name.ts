@@ -11,6 +11,7 @@ import { mergeGroupedChangelog } from "./changelog-groups.ts";
 import { splitAtRelease, withoutStrayGaps } from "./changelog-review.ts";
 import { outlineCode } from "./code.ts";
 import { conflictReason } from "./conflict-reason.ts";
+import { declarationOutliner } from "./declaration-patterns.ts";
 import { outlineJson } from "./json.ts";
 import { keepBoth } from "./keep-both.ts";
 import { GO, GO_WITH_VALUES, JAVASCRIPT, PYTHON, RUST } from "./languages.ts";
@@ -20,7 +21,6 @@ import { isProse } from "./nesting.ts";
 import type { Outliner } from "./outline.ts";
 import { outlineToml } from "./toml.ts";
 import { orderLike, textsToMark } from "./unit-order.ts";
-import { widerOutliner } from "./wider-languages.ts";
 
 /** A larger file stays a conflict. */
 export const MAX_BYTES: number = 2 * 2 ** 20;
@@ -62,7 +62,7 @@ export function mergeByName(
 
 /** The wider rules get only what all others leave in conflict, so they change no result that an older lander has. */
 const widerOutlinerOn = (branch: BranchRules | undefined, path: string): Outliner | null =>
-  branch?.mergesDeclarations?.(path) === false ? null : widerOutliner(path);
+  branch?.mergesDeclarations?.(path) === false ? null : declarationOutliner(path);
 
 function mergeSaved(versions: Three<Uint8Array>, merge: Merger | null): Uint8Array | null {
   if (merge === null || isTooLarge(versions)) return null;

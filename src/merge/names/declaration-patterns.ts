@@ -1,4 +1,4 @@
-/** The table of all that level 0.15 merges in source code. C and C++ are left out, because macros hide their structure. */
+/** The patterns of the declarations that are merged by name, for each language. C and C++ are left out, because macros hide their structure. */
 import { outlineCode } from "./code.ts";
 import { isAnnotation, languageOf, type Patterns, type Row } from "./declarations.ts";
 import { GO_WITH_VALUES, JAVASCRIPT, PYTHON, QUOTED, RUST, SLASH_COMMENTS } from "./languages.ts";
@@ -83,6 +83,53 @@ const RUBY_PATTERN =
   /\/(?<=(?:[(,=~[|&\n]|\b(?:when|if|unless|and)|match) *\/)(?:[^/\\\n]|\\.)+\/|%[rqQw]?(?:\{[^{}\n]*\}|\([^()\n]*\)|\[[^[\]\n]*\])/;
 
 // deno-fmt-ignore
+const RUBY: Row = {
+  comments: /#[^\r\n]*|\n=begin\b[^]*?(?:\n=end\b|$)|\n__END__\b[^]*/,
+  literals: either(HEREDOC, RUBY_STRING, RUBY_PATTERN),
+  continuation: { start: /^\s*(?:[.})\]]|&\.|(?:end|else|elsif|when|rescue|ensure)\b)/, end: /(?:[\\,.=]|&&|\|\|)$/ },
+  body: { opener: /\S/, closer: /^\s*end\s*$/ },
+  anywhere: {
+    import: /^require(?:_relative)? "$/,
+    class: /^(?:class|module) (?:<< )?([\w:]+).*\bend$/,
+    function: /^(?:private |protected )?def ([^\s(;]+)(?:.*[ ;]end$|(?:\(\))? = )/, // def a() end, def a() = b
+    test: /^(?:RSpec\.)?(?:it|test|specify|scenario|describe|context)( .*|\(\)) do end$/,
+    value: /^([A-Z]\w*) = [^;]*$/, field: /^attr_(?:reader|writer|accessor) :(\w+)(?:, :\w+)*$/, inert: /^(?:private|protected|public|module_function)$/,
+  },
+};
+
+/** The methods that `def` and `attr_*` define in this code. `A.a` is spelled `self.a`. */
+function rubyMethods(code: string): string[] {
+  const defined = [...code.matchAll(/\bdef ([^\s(;]+)/g)].map(([, name]) =>
+    name!.replace(/^\w+\./, "self.")
+  );
+  const attributes = [...code.matchAll(/\battr_(reader|writer|accessor)\b((?:[\s(,]*:\w+)+)/g)]
+    .flatMap(([, access, symbols]) =>
+      symbols!.match(/\w+/g)!.flatMap((name) => [
+        ...access === "writer" ? [] : [name],
+        ...access === "reader" ? [] : [`${name}=`],
+      ])
+    );
+  return [...defined, ...attributes];
+}
+
+/** Ruby silently keeps the later of two methods with one name, however each is defined. */
+function outlineRuby(text: string): Block | null {
+  const hasModuleFunctions = /^[ \t]*module_function\b/m.test(text);
+  function otherClaims(code: string): string[] {
+    if (/^class\s*<</.test(code)) return rubyMethods(code).map((name) => `name self.${name}`);
+    if (!/^(?:(?:private |protected )?def |attr_)/.test(code)) return [];
+    const prefixes = hasModuleFunctions ? ["", "self."] : [""];
+    return rubyMethods(code).flatMap((name) => prefixes.map((prefix) => `name ${prefix}${name}`));
+  }
+  return outlineCode(text, languageOf({ ...RUBY, otherClaims }));
+}
+
+/** A Kotlin class has at most one, whatever its name. */
+const COMPANION = join(MODIFIERS, /companion object\b/);
+/** PHP ignores the case of these names, but not that of constants and properties. */
+const CASELESS = join(MODIFIERS, /(?:function|class|interface|trait|enum|use(?! const)) /);
+
+// deno-fmt-ignore
 const ROWS: readonly (readonly [name: RegExp, row: Row])[] = [
   [/\.[cm]?[jt]sx?$/, SCRIPT],
   [/\.go$/, { ...GO_WITH_VALUES, anywhere: {} }],
@@ -118,7 +165,7 @@ const ROWS: readonly (readonly [name: RegExp, row: Row])[] = [
     enum: type(/enum class/), class: either(type(/class|interface|object/), join(MODIFIERS, /companion object \{\}$/)),
     function: join(MODIFIERS, /(?:fun (?:[^(=]*[ .])?|(?=constructor\b))(\w+|")\(\)[^;]*$/), // fun <T> List<T>.a() = b
     ...VARIABLES,
-  } }],
+  }, otherClaims: (code) => COMPANION.test(code) ? ["name Companion"] : [] }],
   [/\.swift$/, { ...BRACES, literals: either(/(?<hashes>#{1,9})"[^]*?(?:"\k<hashes>|$)/, STRINGS), anywhere: { // #"C:\"#
     import: /^(?:\w+ )?import (?:\w+ )?[\w.]+$/, // public import struct A.B
     enum: type(/enum/), struct: type(/struct/), class: type(/class|actor|protocol/), extension: join(MODIFIERS, /(extension .*?) ?\{\}$/),
@@ -129,25 +176,13 @@ const ROWS: readonly (readonly [name: RegExp, row: Row])[] = [
     comments: either(SLASH_COMMENTS, /#(?!\[)[^\r\n]*/),
     literals: /<<<\s*["']?(?<tag>\w+)[^]*?(?:\n\s*\k<tag>\b|$)|"(?:[^"\\]|\\[^])*"|'(?:[^'\\]|\\[^])*'/, // A heredoc or a string
     registering: /Route\(/, // Symfony tries routes in the order of their methods.
+    otherClaims: (code, claims) => CASELESS.test(code) ? claims.filter((one) => one.startsWith("name ")).map((one) => `caseless ${one.toLowerCase()}`) : [],
     anywhere: {
       import: /^use (?:function |const )?(?:[\w\\]*\\)?(?:\w+ as )?(\w+);$/, // use A\B as C;
       enum: type(/enum/), class: type(/class|interface|trait/),
       function: join(MODIFIERS, /function &?(\w+) ?\(\)[^;{]*(?:\{\}|;)$/),
     },
     inClass: { value: /^[\w ?|\\]+ \$?(\w+) ?=[^;]*;$/, field: /^[\w ?|\\]+ \$(\w+);$/ }, // const A = 1; private ?A $a;
-  }],
-  [/\.rb$/, {
-    comments: /#[^\r\n]*|\n=begin\b[^]*?(?:\n=end\b|$)|\n__END__\b[^]*/,
-    literals: either(HEREDOC, RUBY_STRING, RUBY_PATTERN),
-    continuation: { start: /^\s*(?:[.})\]]|&\.|(?:end|else|elsif|when|rescue|ensure)\b)/, end: /(?:[\\,.=]|&&|\|\|)$/ },
-    body: { opener: /\S/, closer: /^\s*end\s*$/ },
-    anywhere: {
-      import: /^require(?:_relative)? "$/,
-      class: /^(?:class|module) (?:<< )?([\w:]+).*\bend$/,
-      function: /^(?:private |protected )?def ([^\s(;]+)(?:.*[ ;]end$|(?:\(\))? = )/, // def a() end, def a() = b
-      test: /^(?:RSpec\.)?(?:it|test|specify|scenario|describe|context)( .*|\(\)) do end$/,
-      value: /^([A-Z]\w*) = [^;]*$/, field: /^attr_(?:reader|writer|accessor) :(\w+)(?:, :\w+)*$/, inert: /^(?:private|protected|public)$/,
-    },
   }],
 ];
 
@@ -160,8 +195,9 @@ function outlineVue(text: string): Block | null {
   return block && { ...block, head, tail: block.tail + text.slice(end) };
 }
 
-export function widerOutliner(path: string): Outliner | null {
+export function declarationOutliner(path: string): Outliner | null {
   const row = ROWS.find(([name]) => name.test(path))?.[1];
   if (row !== undefined) return (text) => outlineCode(text, languageOf(row));
+  if (path.endsWith(".rb")) return outlineRuby;
   return path.endsWith(".vue") ? outlineVue : null;
 }
