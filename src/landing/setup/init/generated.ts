@@ -31,7 +31,7 @@ export function planComparisons(project: Project, packages: readonly Checked[]):
         warnings.push(
           `The check \`${
             diffs[0]
-          }\` needs git, and misses new files. If it is about generated files, ` +
+          }\` needs git, and misses new files. If nobody edits the files that it compares, ` +
             `list those in "regenerate" in ${CONFIG_FILE} instead, with "compare": true.`,
         );
         continue;
