@@ -1,4 +1,8 @@
 /** A new folder cannot turn a target of make off. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { isTurnedOff } from "../../../src/landing/checks/runs/skipped-targets.ts";
+import { tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -12,6 +16,7 @@ const ROWS = [
   ["make unit", { Makefile: "unit:\n\t@echo Running unit, $@\n" }, "unit/data", true],
   ["make test", { Makefile: ".PHONY: test\ntest: gen\n\ttrue\ngen:\n\tsh a\n" }, "gen/a", false],
   ["make test", { Makefile: ".PHONY: test\ntest:\n\t$(MAKE) -C test\n" }, "test/Makefile", false],
+  ["make it", { "it.sh": "", "Makefile": "lint it:\n\tsh ./$@.sh\n" }, "it/data", true],
   ["make table", { Makefile: "table:\n\techo 1 >$@\n" }, "table", false],
   ["make vendor", { Makefile: "vendor:\n\tgo mod vendor\n" }, "vendor/lib", false],
 ];
@@ -30,3 +35,22 @@ for (const [check, files, added, isOff] of ROWS) {
     await runJson(agent, ["submit"]);
   });
 }
+
+test("$@ counts only where the recipe writes to it", () => {
+  const folder = tempDir();
+  function isOff(recipe) {
+    write(folder, "Makefile", `unit:\n\t${recipe}\n`);
+    return isTurnedOff(folder, { folder: "", name: "unit" });
+  }
+  // deno-fmt-ignore
+  const passesOn = [
+    "pytest $@", "npm run $@", "$(MAKE) -C $@", "run >$@.log", '@echo "==> $@"; run', "cp -r $@ /tmp",
+    "pip install -e $@", "mkdir -p logs && run $@",
+  ];
+  // deno-fmt-ignore
+  const writes = [
+    "cc -o $@ a.c", 'echo "a" >> "$@"', "gen --output=$@", "gen >$@.tmp && mv $@.tmp $@", "@cp a $@",
+    "mkdir -p $@/html", "python3 -m venv $@", "gen | tee $@", "ln -s a $@; run", "touch ./$(@)",
+  ];
+  assert.deepEqual([...passesOn, ...writes].filter(isOff), passesOn);
+});

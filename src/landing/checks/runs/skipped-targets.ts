@@ -56,11 +56,27 @@ export function isTurnedOff(checkout: string, { folder, name }: Target): boolean
   ];
   const textOf = (target: string): string[] =>
     rules.filter(([, names]) => names!.split(" ").includes(target)).map(([, , rest]) => rest!);
-  const output = `(?:-o|out=|>|\\btouch|\\bmkdir(?: -p)?|\\bgo mod) *${name}(?![\\w./-])`;
-  // Many recipes print their target's name.
-  const writes = new RegExp(`^(?![\\t@ -]*(?:echo|printf)\\b[^>\\n]*$).*\\$@|${output}`, "m");
   const isPhony = textOf(".PHONY").some((names) => names.split(/\s+/).includes(name));
-  return !isPhony && textOf(name).length > 0 && !textOf(name).some((rule) => writes.test(rule));
+  return !isPhony && textOf(name).length > 0 && !textOf(name).some((rule) => writes(rule, name));
+}
+
+/** `-o`, `--output=`, `>`, or a command that makes each path that it is given */
+const BEFORE_OUTPUT =
+  /(?:-[oO]|-out\w*[ =]|out=|>|\b(?:touch|mkdir|tee|venv|virtualenv|ar) (?:[^;&|<\n]* )?) */;
+/** A command that makes its last operand */
+const COPIES = /(?:^|[;&|(])[\s@-]*(?:cp|mv|ln|install|rsync|git clone) [^;&|\n]* /;
+/** `$@`, `"./$@"` and `$@/file`, but not `$@.log` */
+const TARGET = /["']?(?:\.\/)?\$(?:@|\(@\)|\{@\})(?:\/[^\s;&|]*)?["']?(?![\w.-])/;
+const WRITES_TARGET = new RegExp(
+  `${BEFORE_OUTPUT.source}${TARGET.source}|${COPIES.source}${TARGET.source} *(?:$|[;&|)])`,
+  "m",
+);
+
+/** Many recipes only print their target's name, or pass it to a program. */
+function writes(rule: string, name: string): boolean {
+  const commands = rule.replace(/\b(?:echo|printf)(?: -\w+)* (?:"[^"\n]*"|'[^'\n]*')/g, "echo");
+  const output = `(?:-o|out=|>|\\btouch|\\bmkdir(?: -p)?|\\bgo mod) *${name}(?![\\w./-])`;
+  return WRITES_TARGET.test(commands) || new RegExp(output).test(commands);
 }
 
 export const describeSkipped = ({ folder, name }: Target): string =>
