@@ -1,7 +1,7 @@
 /** The new files of a failed run stay beside its log. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { test } from "node:test";
 import { KEPT_LIMITS, readKeptFiles } from "../../../src/landing/checks/runs/kept-files.ts";
 import { logDirectory, logPath, pruneLogs } from "../../../src/landing/checks/runs/logs.ts";
@@ -55,7 +55,7 @@ test("the files that the output names come first, and the others are counted", a
   assert.deepEqual([filesIn(kept.folder), kept.omitted], [["small", "trace.zip"], 1]);
 });
 
-test("the files last as long as their log", async () => {
+test("the files go with their log, and never push it out", async () => {
   const { check, state } = await branch();
   const runs = [];
   for (let i = 0; i < 3; i++) runs.push(await check("touch report; exit 1"));
@@ -70,5 +70,18 @@ test("the files last as long as their log", async () => {
   const record = JSON.stringify({ bytes: KEPT_LIMITS.total + 1, omitted: 0 });
   fs.writeFileSync(`${recent.kept.folder}.json`, record);
   pruneLogs(state);
-  assert.deepEqual(fs.readdirSync(logDirectory(state)), []);
+  assert.deepEqual(fs.readdirSync(logDirectory(state)), [basename(recent.log)]);
+});
+
+test("a large file is searched for known secrets, and may look like it has a token", async () => {
+  const { check, clone } = await branch({
+    "agentq.json": JSON.stringify({ requires: "0.15", localFiles: [".env"] }),
+    ".gitignore": ".env\n",
+  });
+  write(clone, ".env", "API_TOKEN=q7Lm2Xr9Vb4Kp8Zt\n");
+  const { kept } = await check(
+    "seq 200000 | tee requests trace >/dev/null; cat .env >>requests; " +
+      "echo Bearer 0123456789abcdefgh >>trace; exit 1",
+  );
+  assert.deepEqual([filesIn(kept.folder), kept.omitted], [["trace"], 1]);
 });

@@ -4,10 +4,11 @@
  *   <id>.log.files/        copies, under their paths in the checkout
  *   <id>.log.files.json    their size; it is written last
  *
- * A small file that holds a known secret is left out, but none is redacted. So no report names or quotes them, and they stay on this machine.
+ * A file that holds a known secret is left out, but none is redacted. So no report names or quotes them, and they stay on this machine.
  */
 import fs from "node:fs";
 import { posix } from "node:path";
+import { redact } from "../../../git/transport/redaction.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { listNewFiles, type RunCheckout } from "./checkout-state.ts";
@@ -24,20 +25,33 @@ export interface KeptFiles {
   readonly omitted: number;
 }
 
-const MAX_SEARCHED_BYTES = 64 * 1024;
+/** A larger file is searched only for known values. A bundle or a trace often has text that looks like a token. */
+const SMALL_BYTES = 64 * 1024;
+const PIECE_BYTES = 2 ** 20;
+
+/** Searches overlapping pieces, because redacting a text takes many times its size in memory. */
+function holdsSecret(content: Uint8Array, hide: (text: string) => string): boolean {
+  for (let start = 0; start < content.length; start += PIECE_BYTES) {
+    const piece = content.subarray(start, start + PIECE_BYTES + SMALL_BYTES);
+    const text = new TextDecoder().decode(piece);
+    if (hide(text) !== text) return true;
+  }
+  return false;
+}
 
 /**
  * Takes first the files that `output` names, and then the newest. It never throws.
  * @param hide redacts the secrets that the run knows
  */
 export function keepNewFiles(
-  checkout: RunCheckout,
+  checkout: RunCheckout & { readonly secrets: readonly string[] },
   { cache }: Check,
   log: string,
   output: string,
   hide: (text: string) => string = (text) => text,
 ): void {
   const folder = keptFolderOf(log);
+  const hideKnown = (text: string): string => redact(text, checkout.secrets);
   const isKept = quietly(() => {
     const files = openWorkTree(checkout.path);
     const words = new Set(byteString(output).split(/\.?[\s/:"'`()<>,]/));
@@ -55,8 +69,7 @@ export function keepNewFiles(
       // A check may have made the file unreadable.
       quietly(() => {
         const content = files.readFile(path);
-        const text = size <= MAX_SEARCHED_BYTES ? new TextDecoder().decode(content) : "";
-        if (hide(text) !== text) return;
+        if (holdsSecret(content, size <= SMALL_BYTES ? hide : hideKnown)) return;
         copies.createFile(path, content, false);
         bytes += size;
         count++;

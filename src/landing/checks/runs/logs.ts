@@ -119,7 +119,7 @@ export function openLog(path: string, redact: (text: string) => string): LogWrit
   };
 }
 
-/** Removes the oldest logs that exceed {@link LOG_LIMITS}, leaving room for one more. Kept files go with their log. */
+/** Removes the oldest logs that exceed {@link LOG_LIMITS}, leaving room for one more. Kept files go with their log, or before it. */
 export function pruneLogs(stateDirectory: string): void {
   const directory = logDirectory(stateDirectory);
   const paths = fs.readdirSync(directory).map((name) => join(directory, name));
@@ -135,8 +135,11 @@ export function pruneLogs(stateDirectory: string): void {
     keptTotal += keptBytes;
     const isKept = index + 1 < LOG_LIMITS.count && total <= LOG_LIMITS.total &&
       Date.now() - stat.mtimeMs < LOG_LIMITS.ageMs;
-    const hasRoom = keptBytes === 0 || keptTotal <= LOG_LIMITS.kept;
-    if (!isKept || !hasRoom) fs.rmSync(path, { force: true });
+    if (!isKept) fs.rmSync(path, { force: true });
+    else if (keptBytes > 0 && keptTotal > LOG_LIMITS.kept) {
+      fs.rmSync(keptFolderOf(path), { recursive: true, force: true });
+      fs.rmSync(keptRecordOf(path), { force: true });
+    }
   }
   for (const path of ofKeptFiles) {
     if (fs.existsSync(path.replace(KEPT_SUFFIX, ""))) continue;
