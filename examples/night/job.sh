@@ -64,7 +64,8 @@ HOOK
 chmod +x .git/hooks/prepare-commit-msg
 
 cp ../job.txt "$saved"
-"$AGENT" <../job.txt
+# A daemon that the agent leaves behind must not inherit the lock of slot.sh.
+"$AGENT" <../job.txt 9>&-
 # If the agent has submitted by itself, the key finds that task.
 result=$(agentq submit -m "$message" --no-wait --json) && exit
 printf '%s\n' "$result"

@@ -28,7 +28,8 @@ repair() {
   agentq reopen --next >"$prompt" || { rest 10; return; }
   text=$(cat ".git/jobs/$key" 2>/dev/null || printf '%s\n' "$task" | message)
   printf '\nThe job was:\n%s\n' "$text" >>"$prompt"
-  env ${key:+"AGENTQ_KEY=$key"} "$AGENT" <"$prompt"
+  # A daemon that the agent leaves behind must not inherit the lock of slot.sh.
+  env ${key:+"AGENTQ_KEY=$key"} "$AGENT" <"$prompt" 9>&-
   case $? in
     # If the agent has submitted by itself, the key keeps its later edits from becoming another task.
     0) pause=1; agentq submit --no-wait ${key:+"--key=$key"} || agentq reopen --abort ;;

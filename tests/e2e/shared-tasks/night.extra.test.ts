@@ -122,6 +122,55 @@ scenario(
 );
 
 scenario(
+  "a job with the id and text of an earlier night's is not reported as landed",
+  () =>
+    withWorld(async ({ ada, server, titles }) => {
+      const shell = setUp(server, "#!/bin/sh\necho run >> ~/runs; cp ~/runs deps", "");
+      const night = (directory: string, id: string, status: number): Promise<string> =>
+        ada(
+          `${shell}; mkdir -p ${directory}; cd ${directory}
+          agentq queue create night; agentq queue failed prune night
+          agentq queue enqueue night Update --id ${id}; CONTAINER=env ${NIGHT} 2>&1`,
+          status,
+        );
+      await night("monday", "deps", 0);
+      let text = "";
+      for (const directory of ["monday", "tuesday"]) {
+        text = await night(directory, "deps", 1);
+        assert.match(text, /\ndeps dead-letter\n0 of 1 jobs landed, 1 dead-letter\n$/);
+      }
+      assert.equal(await ada("cat ~/runs"), "run\n");
+      await night("wednesday", /such as (deps-[\d-]+)/.exec(text)[1], 0);
+      assert.deepEqual(titles(), ["Update", "Update"]);
+    }),
+);
+
+scenario(
+  "AGENTQ_CONCURRENCY limits a night's agents, including the one that repairs",
+  () =>
+    withWorld(async ({ ada, server, files }) => {
+      // The repair is due while the second job runs, and the last job cannot start without it.
+      const agent = `#!/bin/sh
+        mkdir ~/busy || touch ~/overlap
+        case $AGENTQ_KEY in
+          a) if test -e a.c; then sleep 2; echo 'extern int a;'; else echo broken; fi > ~/a.c; mv ~/a.c . ;;
+          b) until agentq status --key a | grep -q failed; do sleep 1; done; sleep 3; touch b ;;
+          c) touch c ;;
+        esac
+        rmdir ~/busy`;
+      const text = await ada(
+        `${setUp(server, agent, "")}; agentq queue create night
+        agentq queue enqueue night A --id a; agentq queue enqueue night B --id b
+        agentq queue enqueue night 'C\nAfter: a' --id c
+        AGENTQ_CONCURRENCY=1 NIGHT_POLL_SECONDS=2 CONTAINER=env ${NIGHT} 2>&1`,
+      );
+      assert.match(text, /\n3 of 3 jobs landed\n$/);
+      assert.deepEqual(files(), ["a.c", "b", "c"]);
+      await ada("test ! -e ~/overlap");
+    }),
+);
+
+scenario(
   "a night takes an urgent task first, waits across its queues, and counts both",
   () =>
     withWorld(async ({ ada, server, titles }) => {
