@@ -133,3 +133,15 @@ for (const [name, [script, expected]] of Object.entries(UNSTOPPED)) {
       assert.deepEqual(files(), expected);
     }));
 }
+
+test("the first hint leaves out an amend that another worktree has not submitted", () =>
+  story(
+    "squash",
+    `${UPPER}; git worktree add ~/lower lower; (cd ~/lower; touch half; git add half; ${AMEND})`,
+    async ({ ada, files }) => {
+      await ada(/agentq (?:sync|submit).*|git rebase.*/.exec(await ada("agentq submit", 1))[0]);
+      assert.deepEqual(files(), ["page"]);
+      await ada("cd ~/lower; agentq submit");
+      assert.deepEqual(files(), ["half", "lib", "page"]);
+    },
+  ));

@@ -85,3 +85,70 @@ test("below level 0.15, fetched commits land as before", () =>
     await ben("git pull; git pull origin pull/1/head; save Own own; agentq submit");
     assert.deepEqual(files(), ["agentq.json", "own", "proposal"]);
   }));
+
+const firstHint = (text: string): string => /^hint: .*?(agentq .*)/m.exec(text)[1];
+const AS_ADA = "git config user.email ada@example.com";
+const PUSH_TOPIC = "git switch -c topic; save Draft draft; git push origin topic; git switch main";
+
+test("the first hint keeps the user's own fetched commits, and leaves out those of others", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada(`git config user.email ben@example.com; save Half half; git config --unset user.email
+      save Other other; git push origin HEAD:refs/pull/1/head`);
+    const first = await ben("git pull origin pull/1/head; save Rest rest; agentq submit", 1);
+    await ben(firstHint(first));
+    assert.deepEqual(files(), ["half", "rest"]);
+
+    await ada(`git fetch; git reset --hard origin/main; git config user.email ben@example.com
+      save Begin begin; git push origin HEAD:refs/pull/2/head`);
+    await ben("agentq start; git pull origin pull/2/head; save End end");
+    await ben(firstHint(await ben("agentq submit", 1)));
+    assert.deepEqual(files(), ["begin", "end", "half", "rest"]);
+  }));
+
+test("the host's merge of the branch needs an answer only if it has a change of its own", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ben("save One one; git push origin HEAD:refs/pull/1/head");
+    await ada(`save Later later; git push; git fetch origin pull/1/head; git checkout FETCH_HEAD
+      git merge main; git push origin HEAD:refs/pull/1/head
+      touch extra; git add extra; git commit --amend --no-edit; git push origin HEAD:refs/pull/2/head`);
+    await ben("git pull origin pull/2/head; save Two two; agentq submit", 1);
+    await ben("git reset --hard @~2; git pull origin pull/1/head; save Two two; agentq submit");
+    assert.deepEqual(files(), ["later", "one", "two"]);
+  }));
+
+test("a colleague's commit that was only read is no unfinished work, and its local branch stays", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada(PROPOSE);
+    await ben("git fetch origin pull/1/head:pr; git switch pr; agentq wait");
+    assert.doesNotMatch(await ben("agentq start"), /draft/);
+    await ben("git cat-file -e pr:proposal; save Own own; agentq submit; agentq wait");
+    assert.deepEqual(files(), ["own"]);
+  }));
+
+const DOUBTFUL = {
+  "have the user's identity": AS_ADA,
+  "were rebased": "git pull --rebase origin main",
+  "were merged": "git pull --no-rebase origin main",
+};
+for (const [name, script] of Object.entries(DOUBTFUL)) {
+  test(`wait asks whose task fetched commits are that ${name}`, () =>
+    withWorld(async ({ ada, ben, files }) => {
+      await ada(`${PUSH_TOPIC}; save Later later; git push`);
+      await ben(`git fetch; git switch --detach origin/topic; ${script}`);
+      const here = await ben("agentq wait", 1);
+      await ben("agentq start");
+      const drafted = await ben("agentq wait", 1);
+      for (const text of [here, drafted]) {
+        assert.doesNotMatch(text.replace(/^Only if .*/gm, ""), /agentq (submit|reopen|wait)/);
+      }
+      await ben(`${/your own task, run (.*)/.exec(drafted)[1]}; agentq submit --flatten`);
+      assert.deepEqual(files(), ["draft", "later"]);
+    }));
+}
+
+test("wait offers the agent's own draft before fetched commits", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada(PUSH_TOPIC);
+    await ben(`${AS_ADA}; touch own; agentq start; git fetch; git switch --detach origin/topic`);
+    assert.match(await ben("agentq wait", 1), /If it should land, run agentq reopen d1/);
+  }));

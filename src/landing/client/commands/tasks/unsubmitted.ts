@@ -9,13 +9,14 @@ import { pathText } from "../../../../merge/state.ts";
 import type { Context } from "../../call/context.ts";
 import { openSession } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { requirementAt } from "../../../settings/read-requirement.ts";
+import { requirementAt, requirementOfClone } from "../../../settings/read-requirement.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import { cloneHistory } from "../../../integrate/provenance/reflog.ts";
 import { queuesBeside } from "../../../reports/worktrees/tasks.ts";
 import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
 import { requirementOf } from "../../call/requirement.ts";
+import { areFetched, isOnlyRead } from "../../../clone/tasks/fetched-commits.ts";
 import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { labelIn, quoteTitle } from "../../../clone/tasks/naming.ts";
 import { type Draft, listDrafts } from "../../../clone/working-copy/switch/drafts.ts";
@@ -45,14 +46,13 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   const clone = context.repository();
   const { oid: head, branch: local } = clone.head();
   const markedBare = markedBareError(clone);
-  if (clone.workTree === null && !markedBare || head === null) return DONE;
+  if (clone.workTree === null && !markedBare) return DONE;
   const { remote } = context;
   const branch = currentLine(clone, remote)?.branch ?? ownTasks(context).at(-1)?.branch ??
     context.branch ?? "HEAD";
   const tip = lastSeenTip(clone, remote, branch) ??
     lastSeenTip(clone, remote, trackedBy(clone, remote, local) ?? "HEAD");
-  const tasks = tasksOf(context).list();
-  const ahead = outsideTasks(clone, unlandedCommits(clone, tasks, head, tip), tasks);
+  const ahead = head === null ? [] : commitsOutsideTasks(context, head, tip);
   const question = openQuestion(context);
   if (!question && !await demandsFinishedWork(context, tip ?? head)) {
     if (markedBare) context.progress.warn(`${markedBare.message} ${markedBare.hint}`);
@@ -73,9 +73,14 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     context.progress.warn(`no task includes the ${describeSubmoduleWork(work)}.`);
   }
   const files = [...new Set([...found.committable, ...submodules.map(({ path }) => path)])];
-  const drafts = listDrafts(clone).filter((draft) =>
-    draft.worktree === worktreeName(context) && hasOwnWork(context, draft)
+  const left = ownDrafts(context).filter((draft) =>
+    isEdited(clone, draft) || commitsIn(context, draft).length > 0
   );
+  // Fetched commits may be a resumed task, or those of a colleague with the same identity.
+  const written = left.filter((draft) =>
+    isEdited(clone, draft) || !areFetched(clone, commitsIn(context, draft))
+  );
+  const drafts = [...new Set([...written, ...left])];
   const leave = spell("wait", { leaveUnsubmitted: true }, ANY_BRANCH);
   if (commits.length + files.length + drafts.length === 0) {
     if (!question?.isOfOtherWork) return DONE;
@@ -84,7 +89,8 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   }
 
   const edited = files.filter((path) => !submodules.some((work) => work.path === path));
-  const isHere = commits.length + files.length > 0;
+  const isWrittenHere = files.length > 0 || !areFetched(clone, commits);
+  const isHere = isWrittenHere || written.length === 0 && commits.length > 0;
   // A submit without a message would count as a repeat of the repair that brought this work back.
   const { restored } = readNotes(clone);
   const needsMessage = files.length > 0 || restored?.head === head && restored.message === null;
@@ -99,8 +105,17 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     ...submodules.map((work) => `  ${describeSubmoduleWork(work)}`),
     ...drafts.map((draft) => `  ${describeDraft(context, draft)}`),
     ...submodules.map((work) => adviceOnSubmodule(clone, work)),
-    `If it should land, ${files.length > 0 ? "delete any scratch files and " : ""}run ${submit}`,
-    `If none of it should land, run ${leave}`,
+    ...isWrittenHere || written.length > 0
+      ? [
+        `If it should land, ${
+          files.length > 0 ? "delete any scratch files and " : ""
+        }run ${submit}`,
+        `If none of it should land, run ${leave}`,
+      ]
+      : [
+        `Only if those commits, which this clone has fetched, are your own task, run ${submit}`,
+        `Only if they are not, run ${leave}`,
+      ],
   ].join("\n");
   const unsubmitted = {
     commits: commits.slice(0, MAX_LISTED),
@@ -113,10 +128,17 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
 }
 
 /** A clone that has settings asks the origin about an upgrade, but `wait` must also work without that. */
-async function demandsFinishedWork(context: Context, seen: Oid): Promise<boolean> {
-  const known = orElse(null, () => requirementAt(context.repository().objects, seen));
+async function demandsFinishedWork(context: Context, seen: Oid | null): Promise<boolean> {
+  const clone = context.repository();
+  const known = orElse(null, () => requirementAt(clone.objects, seen));
   if (known && isEnabled(known, "finishedWork")) return true;
-  if (known && !known.requires) return false;
+  if (known && !known.requires) {
+    // Until the set-up has landed, only the working copy or a draft has settings.
+    const drafted = ownDrafts(context).map(({ commit }) =>
+      orElse(known, () => requirementAt(clone.objects, commit))
+    );
+    return [requirementOfClone(clone), ...drafted].some((one) => isEnabled(one, "finishedWork"));
+  }
   try {
     const session = await openSession(context, { cached: true });
     return isEnabled(await requirementOf(context, session), "finishedWork");
@@ -126,12 +148,20 @@ async function demandsFinishedWork(context: Context, seen: Oid): Promise<boolean
   }
 }
 
+const ownDrafts = (context: Context): Draft[] =>
+  listDrafts(context.repository()).filter(({ worktree }) => worktree === worktreeName(context));
+
+const isEdited = ({ objects }: Repository, { files, position }: Draft): boolean =>
+  files !== summaryOf(objects, position.head).tree;
+
 /** A draft may be only a task's copy whose conflict was resolved in a rebase. */
-function hasOwnWork(context: Context, { files, position: { head, branch } }: Draft): boolean {
+const commitsIn = (context: Context, { position: { head, branch } }: Draft): Oid[] =>
+  commitsOutsideTasks(context, head, lastSeenTip(context.repository(), context.remote, branch));
+
+function commitsOutsideTasks(context: Context, head: Oid, tip: Oid | null): Oid[] {
   const [clone, tasks] = [context.repository(), tasksOf(context).list()];
-  const commits = unlandedCommits(clone, tasks, head, lastSeenTip(clone, context.remote, branch));
-  return files !== summaryOf(clone.objects, head).tree ||
-    outsideTasks(clone, commits, tasks).length > 0;
+  const commits = outsideTasks(clone, unlandedCommits(clone, tasks, head, tip), tasks);
+  return commits.length === 0 || isOnlyRead(clone, context.remote, head, commits) ? [] : commits;
 }
 
 /** The clone may not know that its commits have landed, as through a pull request or on another branch. */

@@ -17,7 +17,8 @@ import { isEnabled } from "../../../settings/requires.ts";
 import { newCommits } from "../../../integrate/provenance/landed.ts";
 import { withStage } from "../../../integrate/provenance/tree-edit.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
+import { isOnlyRead } from "../../../clone/tasks/fetched-commits.ts";
+import { orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import type { Position } from "../../../clone/tasks/position.ts";
 import type { Task } from "../../../clone/tasks/task.ts";
 import { finishRebuild } from "../../../clone/working-copy/rebuild/conflict.ts";
@@ -222,12 +223,19 @@ function hasOwnCommits({ context, repository: { objects }, position, tip }: Work
   return from !== to;
 }
 
+/** Whether HEAD is on somebody else's commits, which it has not changed. */
+function isReading({ context, repository, position: { head, base }, tip }: Worktree): boolean {
+  const commits = unlandedCommits(repository, tasksOf(context).list(), head, tip);
+  return base === null && isOnlyRead(repository, context.remote, head, commits);
+}
+
 /** The edits and commits that belong to no task, as a draft that has no ref yet. @throws `operation-in-progress` */
 export function unfinishedWork(worktree: Worktree): Promise<Draft | undefined> {
   const { context, repository, position } = worktree;
   return lazily(context, () => {
     const files = editedFiles(worktree);
-    if (files === headTree(repository) && !hasOwnCommits(worktree)) return undefined;
+    const isEdited = files !== headTree(repository);
+    if (!isEdited && (!hasOwnCommits(worktree) || isReading(worktree))) return undefined;
     return newDraft(repository, files, { worktree: worktreeName(context), position });
   });
 }
@@ -266,12 +274,12 @@ export async function moveTo(worktree: Worktree, move: Move): Promise<void> {
   await lazily(context, () => switchWorktree(repository, stored, { ...move, local, notes }));
 }
 
-/** Whether the local branch has commits that the move sets aside as a draft. */
+/** Whether the local branch has commits that the move sets aside as a draft, or that were only read. */
 function mustKeepBranch(worktree: Worktree, { keep }: Move): boolean {
   const { repository, position, tip } = worktree;
-  if (position.local === null || !keep || !("position" in keep) || !hasOwnCommits(worktree)) {
-    return false;
-  }
+  if (position.local === null) return false;
+  const isLeft = keep ? "position" in keep : isReading(worktree);
+  if (!isLeft || !hasOwnCommits(worktree)) return false;
   // Below `requires` 0.7, scripts expect to stay on the branch that follows the origin's.
   return position.local !== `refs/heads/${position.branch}` ||
     orElse(true, () => isEnabled(requirementAt(repository.objects, tip), "finishedWork"));

@@ -3,6 +3,7 @@ import { spell } from "../../../../advice/spell.ts";
 import { AgentqError } from "../../../../errors.ts";
 import type { CommitReader } from "../../../../git/history/history.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
+import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { pathText } from "../../../../merge/state.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
@@ -16,15 +17,17 @@ import { otherWorktreeReflogs } from "../../../integrate/provenance/other-reflog
 import type { Classified } from "../../../integrate/provenance/survey.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { contains } from "./clone-view.ts";
+import { commandWithout } from "./set-aside.ts";
 import type { Admission } from "./types.ts";
 
 /** `try` only warns. @throws `earlier-work`, `object-missing` */
 export function assertNotAmended(
-  { context, place, command, hasWithdrawn, isRequeue, replace, after, warn }: Admission,
+  admission: Admission,
   objects: CommitReader,
   commits: readonly Classified[],
   request: SubmitRequest,
 ): void {
+  const { context, place, command, hasWithdrawn, isRequeue, replace, after, warn } = admission;
   const amended = commits.filter(({ kind, amendedAs }) => kind === "new" && amendedAs);
   if (amended.length === 0 || hasWithdrawn || isRequeue) return;
   const clone = context.repository();
@@ -77,10 +80,21 @@ export function assertNotAmended(
       : `git rebase --rebase-merges --onto ${target} ${old}${branch} && ${
         spell("submit", flags, { candidate: null })
       }`;
+    // Another worktree's amend is that worktree's to submit.
+    const isReady = isIn(waiting, base) ||
+      readReflog(clone).some((entry) => entry.new === base && !/^checkout/.test(entry.message));
+    const setAside = isReady ? null : commandWithout(admission, request, [oid]);
+    const hint = [
+      ...setAside ? [`To land your work without that commit, run ${setAside}`] : [],
+      isReady
+        ? `To land your work with the amended version, run ${rebase}`
+        : `Only if the other worktree has finished the amended version, run ${rebase}`,
+      `Only if what the amend took out should land after all, run ${include}`,
+    ].join("\n");
+    const answers = { command: setAside ?? rebase, include, ...(setAside && { setAside }) };
     throw new AgentqError("earlier-work", `nothing was queued: ${fact}`, {
-      hint: `To land your work with the amended version, run ${rebase}\n` +
-        `Only if what the amend took out should land after all, run ${include}`,
-      details: { commits: [oid], paths: paths.map(pathText), command: rebase, include },
+      hint,
+      details: { commits: [oid], paths: paths.map(pathText), ...answers },
     });
   }
 }

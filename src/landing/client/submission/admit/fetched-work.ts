@@ -2,18 +2,18 @@
  * Asks before this clone's commits take along unlanded ones that it has fetched, such as those of a pull request, a
  * pulled branch or a private remote. A ticket publishes them, even if it is cancelled.
  */
-import type { Flags } from "../../../../advice/command.ts";
 import { spell } from "../../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { commitInfo } from "../../../../git/history/history.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
-import { orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
+import { isByUser, isCleanMerge } from "../../../clone/tasks/fetched-commits.ts";
+import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { quoteTitle } from "../../../clone/tasks/naming.ts";
 import { isInQueue } from "../../../clone/tasks/task.ts";
 import { shortIds } from "../../../integrate/earlier-work.ts";
-import { addsNothing, parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
+import { parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { sortByOrigin } from "../../../integrate/provenance/fetched.ts";
 import { requirementAt } from "../../../settings/read-requirement.ts";
 import { isEnabled } from "../../../settings/requires.ts";
@@ -22,11 +22,10 @@ import { tasksOf } from "../../call/tasks.ts";
 import { contains, upstreamOf } from "./clone-view.ts";
 import { branchesWith } from "./other-branch.ts";
 import { surveyOf } from "./own-work.ts";
+import { commandWithout, MAX_SET_ASIDE } from "./set-aside.ts";
 import type { Admission } from "./types.ts";
 
 const MAX_NAMED = 3;
-/** A hint lists at most this many commits to set aside. */
-const MAX_SET_ASIDE = 20;
 
 /**
  * The question, or null if there is none.
@@ -64,7 +63,7 @@ export async function askAboutFetched(
       : [],
   ];
   const open = fetched.filter((oid) =>
-    !addsNothing(clone.objects, oid) && !answered.some((one) => contains(context, one, oid))
+    !answered.some((one) => contains(context, one, oid)) && !isCleanMerge(clone, oid)
   );
   const unlanded = open.length === 0
     ? []
@@ -106,23 +105,21 @@ async function unlandedAmong(
 }
 
 function question(
-  { context, place, replace, after }: Admission,
+  admission: Admission,
   request: SubmitRequest,
   commits: readonly Oid[],
 ): AgentqError {
+  const { context, place, replace, after } = admission;
   const clone = context.repository();
-  const head = clone.head().oid;
-  const submit = (flags: Flags): string =>
-    spell("submit", submitFlags(request, head), { replace, after }, flags);
-  const include = submit({
+  const include = spell("submit", submitFlags(request, clone.head().oid), { replace, after }, {
     include: shortIds([...request.includes ?? [], ...newestOf(clone, commits)]),
   });
-  // `sync` rebuilds HEAD, and needs the history of what it leaves out.
-  const canSetAside = head === request.candidate && commits.length <= MAX_SET_ASIDE &&
-    !commits.some((oid) => clone.shallow.has(oid));
-  const plain = commits.filter((oid) => commitInfo(clone.objects, oid).parents.length < 2);
-  const setAside = canSetAside && plain.length > 0 &&
-    `${spell("sync", { setAside: shortIds(plain) })} && ${submit({ candidate: null })}`;
+  // The user's own commits may be the first half of the task.
+  const others = commits.filter((oid) => !isByUser(clone, oid) && !isMerge(clone, oid));
+  const setAside = commandWithout(admission, request, others.length > 0 ? others : commits);
+  const alone = setAside
+    ? `run: ${setAside}`
+    : `run ${spell("start")}, make the change there, and submit that.`;
   const lines = commits.slice(-MAX_NAMED).map((oid) =>
     `${oid.slice(0, 12)} ${quoteTitle(summaryOf(clone.objects, oid).subject)}`
   );
@@ -131,14 +128,15 @@ function question(
     ...lines,
     ...commits.length > MAX_NAMED ? [`and ${commits.length - MAX_NAMED} more`] : [],
   ];
-  const hint = [
-    setAside
-      ? `To land only your own work, run: ${setAside}`
-      : `To land only your own work, run ${
-        spell("start")
-      }, make the change there, and submit that.`,
-    `Only if the user wants those commits published on ${place.branch}, run: ${include}`,
-  ];
+  const hint = others.length > 0
+    ? [
+      `To land only your own work, ${alone}`,
+      `Only if the user wants those commits published on ${place.branch}, run: ${include}`,
+    ]
+    : [
+      `You are their author. If they are part of your task, run: ${include}`,
+      `Only if they are another task's, ${alone}`,
+    ];
   return new AgentqError("other-branch", message.join("\n  "), {
     hint: hint.join("\n"),
     details: { fetched: commits.slice(-100), include, ...(setAside && { setAside }) },

@@ -1,0 +1,54 @@
+/** Tells the agent's unfinished commits from those that it has only fetched. */
+import { parseIdentity } from "../../../git/objects/identity.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { overlay } from "../../../merge/overlay.ts";
+import { addsNothing, emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import { sortByOrigin } from "../../integrate/provenance/fetched.ts";
+import { lineagesOf } from "../../integrate/provenance/originals.ts";
+import { cloneHistory } from "../../integrate/provenance/reflog.ts";
+import { identityLine } from "../working-copy/identity.ts";
+import { editsInMerge } from "./change.ts";
+import { holds, isMerge, orElse } from "./holdings.ts";
+
+/** True of every commit if the clone has no identity. */
+export function isByUser({ config, objects }: Repository, oid: Oid): boolean {
+  const email = (): string => parseIdentity(identityLine(config, "author")).email.toLowerCase();
+  return orElse(true, () => email() === emailOf(summaryOf(objects, oid)));
+}
+
+/** Whether the commit is a merge without a change of its own. */
+export function isCleanMerge(clone: Repository, oid: Oid): boolean {
+  const { objects } = clone;
+  const automatic = (): Oid => editsInMerge(overlay(objects), oid).automatic;
+  return addsNothing(objects, oid) ||
+    isMerge(clone, oid) && orElse(null, automatic) === summaryOf(objects, oid).tree;
+}
+
+/** Whether HEAD is just as it was fetched, and its unlanded commits are by others or on the origin's HEAD. */
+export function isOnlyRead(
+  clone: Repository,
+  remote: string,
+  head: Oid,
+  commits: readonly Oid[],
+): boolean {
+  const published = clone.refs.get(`refs/remotes/${remote}/HEAD`);
+  if (published && holds(clone, published, head)) return true;
+  const all = [...new Set([...commits, head])];
+  return !commits.some((oid) => isByUser(clone, oid)) &&
+    sortByOrigin(clone, all).fetched.length === all.length;
+}
+
+/** Whether the clone has fetched all the commits, and has at most rebased them. */
+export function areFetched(clone: Repository, commits: readonly Oid[]): boolean {
+  const lineages = orElse(
+    null,
+    () => lineagesOf(clone.objects, commits, cloneHistory(clone, null)),
+  );
+  const originals = commits.map((oid) => {
+    const lineage = lineages?.get(oid);
+    const isCopy = lineage?.amends.length === 0 && lineage.parts.size === 0;
+    return isCopy ? lineage.versions.at(-1) ?? oid : oid;
+  });
+  return sortByOrigin(clone, originals).fetched.length === originals.length;
+}
