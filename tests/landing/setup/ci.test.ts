@@ -4,7 +4,7 @@ import { readCommands } from "../../../src/landing/setup/init/shell.ts";
 import { stringify } from "yaml";
 import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
-import { asConfig, projectOf } from "./project.ts";
+import { asConfig, ownChecks, projectOf } from "./project.ts";
 
 async function plan(files) {
   const project = projectOf(files);
@@ -12,7 +12,7 @@ async function plan(files) {
   const { settings } = planned;
   const leftOut = planned.leftOut(settings.verify.map(({ run }) => run));
   return {
-    checks: asConfig(settings).verify,
+    checks: ownChecks(asConfig(settings).verify),
     // own-commands.test.ts covers the scripts that no CI runs.
     leftOut: leftOut.filter(({ source }) => source !== "package.json").map(({ step, reason }) =>
       `${step}: ${reason}`

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { detectChecks, detectSettings } from "../../../src/landing/setup/init/detect.ts";
-import { asConfig, projectOf } from "./project.ts";
+import { asConfig, ownChecks, projectOf } from "./project.ts";
 
 const detect = (files, verifyCmd = undefined) =>
   asConfig(detectSettings(projectOf(files), verifyCmd));
@@ -9,7 +9,7 @@ const detect = (files, verifyCmd = undefined) =>
 function assertDetected(rows) {
   for (const [files, ...expected] of rows) {
     const { setup, verify } = detect(files);
-    assert.deepEqual([setup?.run ?? null, ...verify], expected);
+    assert.deepEqual([setup?.run ?? null, ...ownChecks(verify)], expected);
   }
 }
 
@@ -33,7 +33,11 @@ test("the caches of Turborepo and Nx are kept, but not Nx's index alone", () => 
 
 test("installing becomes the setup, unless it builds the project", () => {
   assertDetected([
-    [node(), "npm install --no-package-lock --no-audit --no-fund --include=dev", "npm test"],
+    [
+      node(),
+      "rm -rf node_modules && npm install --no-package-lock --no-audit --no-fund --include=dev",
+      "npm test",
+    ],
     [npm({ prepare: "husky" }), "npm ci --no-audit --no-fund --include=dev", "npm test"],
     [
       npm({ prepare: "husky && tsc" }),
@@ -50,15 +54,27 @@ test("installing becomes the setup, unless it builds the project", () => {
     ],
     [
       { ...node(), "pnpm-lock.yaml": "" },
-      "env -u NODE_ENV pnpm install --frozen-lockfile",
+      "rm -rf node_modules && env -u NODE_ENV pnpm install --frozen-lockfile",
       "pnpm test",
     ],
-    [node({}, { packageManager: "pnpm@9.0.0" }), "env -u NODE_ENV pnpm install", "pnpm test"],
-    [{ ...node(), "yarn.lock": "" }, "env -u NODE_ENV yarn install --frozen-lockfile", "yarn test"],
-    [{ ...node(), "yarn.lock": "__metadata:\n" }, "yarn install --immutable", "yarn test"],
+    [
+      node({}, { packageManager: "pnpm@9.0.0" }),
+      "rm -rf node_modules && env -u NODE_ENV pnpm install",
+      "pnpm test",
+    ],
+    [
+      { ...node(), "yarn.lock": "" },
+      "rm -rf node_modules && env -u NODE_ENV yarn install --frozen-lockfile",
+      "yarn test",
+    ],
+    [
+      { ...node(), "yarn.lock": "__metadata:\n" },
+      "rm -rf node_modules .yarn/unplugged .yarn/build-state.yml .yarn/install-state.gz && yarn install --immutable",
+      "yarn test",
+    ],
     [
       { ...node(), "bun.lock": "" },
-      "rm -rf -- node_modules && bun install --frozen-lockfile",
+      "rm -rf node_modules && bun install --frozen-lockfile",
       "bun run test",
     ],
     [
@@ -223,7 +239,7 @@ test("packages in subfolders are checked, unless another covers them or they are
   assertDetected([
     [
       { ...pnpm, ...within("apps/a", node()), ...within("apps/b", node({ test: "jest --watch" })) },
-      "env -u NODE_ENV pnpm install --frozen-lockfile",
+      "rm -rf node_modules apps/*/node_modules && env -u NODE_ENV pnpm install --frozen-lockfile",
       "(cd apps/a && pnpm test)",
     ],
     [{ "Cargo.toml": "[workspace]", "crates/a/Cargo.toml": "" }, null, "cargo test --workspace"],

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
-import { asConfig, projectOf } from "./project.ts";
+import { asConfig, ownChecks, projectOf } from "./project.ts";
 
 const BUILD = "yarn run build";
 
@@ -30,7 +30,11 @@ async function plan(commands, { folder = "", verifyCmd } = {}) {
   });
   const planned = planChecks(project, await readCi(project), verifyCmd);
   const { verify, regenerate } = asConfig(initialSettings(planned.settingsWithProbes, null, false));
-  return { ...planned, verify, compared: regenerate.filter(({ compare }) => compare) };
+  return {
+    ...planned,
+    verify: ownChecks(verify),
+    compared: regenerate.filter(({ compare }) => compare),
+  };
 }
 
 test("a comparison of named paths after a build becomes an entry of regenerate", async () => {

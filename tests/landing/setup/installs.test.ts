@@ -1,6 +1,11 @@
 /** What `init` puts into `setup`, and what every run repeats. tests/ecosystems/offline.test.ts runs the commands. */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import fs from "node:fs";
+import { tmpdir } from "node:os";
+import { dirname, join } from "node:path";
 import { test } from "node:test";
+import { npmScriptsAgain } from "../../../src/landing/setup/init/ecosystems/install-scripts.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { asConfig, projectOf } from "./project.ts";
 
@@ -21,12 +26,12 @@ const node = (scripts, more = {}) => ({
 const npm = (...args) => ({ ...node(...args), "package-lock.json": "" });
 const BUILDS = { prepare: "tsc" };
 const CI = "npm ci --no-audit --no-fund --include=dev";
-const PREPARE = "npm run --if-present prepare";
+const SCRIPTS = npmScriptsAgain(" --no-audit --no-fund --include=dev");
 const GO = { "go.mod": "", "a_test.go": "" };
 
 test("setup fetches the dependencies wherever the ecosystem can", () => {
   assertPlanned([
-    [GO, "go mod download", "go test ./..."],
+    [GO, "(go mod download || true)", "go test ./..."],
     [{ ...GO, "vendor/modules.txt": "" }, null, "go test ./..."],
     [{ ...GO, "go.work": "use ." }, null, "go test ./..."],
     [
@@ -37,7 +42,7 @@ test("setup fetches the dependencies wherever the ecosystem can", () => {
     ],
     [
       { "a.csproj": "" },
-      "dotnet restore a.csproj, then clean",
+      "(dotnet restore a.csproj || true), then clean",
       "dotnet build a.csproj && dotnet test --no-build a.csproj",
     ],
     [
@@ -53,32 +58,34 @@ test("a fetch has the options and variables of the checks, and needs no tool tha
   const setupFor = (files, check) => plan(files, check).settings.setup?.run;
   assert.equal(
     setupFor({ "pom.xml": "" }, "mvn -s ci.xml -Pfast verify"),
-    "mvn -B -s ci.xml -Pfast test-compile && mvn -B -s ci.xml -Pfast -q --fail-never verify " +
-      "'-Dtest=*#fetchOnly' -Dsurefire.failIfNoSpecifiedTests=false -DskipITs",
+    "(mvn -B -s ci.xml -Pfast --fail-never test-compile && " +
+      "mvn -B -s ci.xml -Pfast -q --fail-never verify " +
+      "'-Dtest=*#fetchOnly' -Dsurefire.failIfNoSpecifiedTests=false -DskipITs || true)",
   );
-  assert.equal(setupFor(GO, "GOPRIVATE=a go test"), "(export GOPRIVATE=a && go mod download)");
-  assert.equal(setupFor({ ...GO, Makefile: "all:\n\tgo vet" }, "make all"), "go mod download");
+  assert.equal(
+    setupFor(GO, "GOPRIVATE=a go test"),
+    "(export GOPRIVATE=a && (go mod download || true))",
+  );
+  assert.equal(
+    setupFor({ ...GO, Makefile: "all:\n\tgo vet" }, "make all"),
+    "(go mod download || true)",
+  );
   assert.equal(setupFor(GO, "bazel test //..."), undefined);
 });
 
-test("the project's own install scripts run again as a check", () => {
+test("npm runs the install scripts of a single package again as a check", () => {
+  const withDependency = (name) => ({
+    ...npm(BUILDS),
+    "package-lock.json": `{"node_modules/${name}": {"version": "1", "hasInstallScript": true}}`,
+  });
   assertPlanned([
-    [npm(BUILDS), `${CI}, then clean`, PREPARE, "npm test"],
-    [
-      npm({ prepare: "husky", postinstall: "x" }),
-      `${CI}, then clean`,
-      "npm run --if-present postinstall",
-      "npm test",
-    ],
-    [
-      { ...node(BUILDS), "yarn.lock": "" },
-      "env -u NODE_ENV yarn install --frozen-lockfile, then clean",
-      `(! grep -q '"prepare" *:' package.json || yarn run prepare)`,
-      "yarn test",
-    ],
+    [npm(BUILDS), `${CI}, then clean`, SCRIPTS, "npm test"],
+    [npm({ prepare: "husky", postinstall: "x" }), `${CI}, then clean`, SCRIPTS, "npm test"],
+    [withDependency("esbuild"), `${CI}, then clean`, SCRIPTS, "npm test"],
+    [withDependency("puppeteer"), `${CI}, then clean`, `${CI} && npm test`],
   ]);
   assertPlanned(
-    [[npm(BUILDS), `${CI}, then clean`, `${PREPARE} || exit; npm x; npm y`]],
+    [[npm(BUILDS), `${CI}, then clean`, `${SCRIPTS} || exit; npm x; npm y`]],
     "npm x; npm y",
   );
 });
@@ -87,10 +94,7 @@ test("an install that cannot be separated from its build stays a check, and setu
   const native = { ...npm({}), "binding.gyp": "" };
   const copied = npm({}, { dependencies: { a: "file:a" } });
   const others = [
-    npm({ postinstall: "patch-package --patch-dir tools" }),
-    npm({ postinstall: "node scripts/fix.js" }),
-    { ...npm(BUILDS), ".npmrc": "ignore-scripts=true" },
-    { ...npm(BUILDS), "tsconfig.json": '{"tsBuildInfoFile": "node_modules/.cache/info"}' },
+    npm(BUILDS, { workspaces: ["p/*"] }),
     {
       ...npm({}, { workspaces: ["p/*"] }),
       "p/a/package.json": JSON.stringify({ scripts: BUILDS }),
@@ -100,6 +104,63 @@ test("an install that cannot be separated from its build stays a check, and setu
     [native, copied, ...others].map((one) => [one, `${CI}, then clean`, `${CI} && npm test`]),
   );
   assert.deepEqual(plan(native, "npm test").settings.setup, { run: CI, inputs: ["**"] });
+
+  const afresh = (manager) =>
+    `rm -rf node_modules && env -u NODE_ENV ${manager} install --frozen-lockfile`;
+  const injected = { ...node(), "pnpm-lock.yaml": "resolution: {directory: ui, type: directory}" };
+  assertPlanned(
+    [[{ ...node(BUILDS), "yarn.lock": "" }, "yarn"], [injected, "pnpm"]].map(([files, manager]) => [
+      files,
+      `${afresh(manager)}, then clean`,
+      `${afresh(manager)} && ${manager} test`,
+    ]),
+  );
+});
+
+test("a project without install scripts installs again only once a task has added one", (t) => {
+  const folder = fs.mkdtempSync(join(tmpdir(), "later-scripts-"));
+  t.after(() => fs.rmSync(folder, { recursive: true }));
+  const manifest = (scripts) => JSON.stringify({ scripts });
+  const files = { ...npm({ prepare: "husky" }, { workspaces: ["p/*"] }), "p/a/package.json": "{}" };
+  const { setup, verify: [{ run }] } = plan(files).settings;
+  assert.deepEqual([setup.cleanAfter, setup.inputs.includes("*.patch")], [undefined, true]);
+  function installs(changes) {
+    for (const [path, text] of Object.entries({ ...files, ...changes })) {
+      fs.mkdirSync(dirname(join(folder, path)), { recursive: true });
+      fs.writeFileSync(join(folder, path), text);
+    }
+    const script = `npm() { echo "$1"; }; ${run}`;
+    return execFileSync("sh", ["-c", script], { cwd: folder, encoding: "utf8" }) === "ci\n";
+  }
+  assert.equal(installs({}), false);
+  assert.equal(installs({ "p/a/package.json": manifest({ "install:all": "x" }) }), false);
+  assert.equal(installs({ "package.json": manifest({ prepare: "husky && tsc" }) }), true);
+  assert.equal(installs({ "p/new/package.json": manifest({ postinstall: "x" }) }), true);
+});
+
+test("an install removes the packages of members only", () => {
+  const files = {
+    ...node({}, { workspaces: ["apps/**", "libs/*", "!libs/own"] }),
+    "yarn.lock": "",
+    ...Object.fromEntries(
+      ["apps/a", "apps/more/b", "libs/my lib", "libs/own"].map((
+        one,
+      ) => [`${one}/package.json`, "{}"]),
+    ),
+  };
+  assert.equal(
+    plan(files).settings.setup.run.split(" && ")[0],
+    "rm -rf node_modules apps/*/node_modules 'libs/my lib'/node_modules apps/more/b/node_modules",
+  );
+});
+
+test("dotnet test names its solution as the chosen runner needs", () => {
+  const platform = { "global.json": '{"test": {"runner": "Microsoft.Testing.Platform"}}' };
+  const testOf = (files) =>
+    plan({ "a.csproj": "", ...files }).settings.verify[0].run.split(" && ")[1];
+  assert.equal(testOf({ "a.sln": "" }), "dotnet test --no-build a.sln");
+  assert.equal(testOf({ "a.sln": "", ...platform }), "dotnet test --no-build --solution a.sln");
+  assert.equal(testOf(platform), "dotnet test --no-build --project a.csproj");
 });
 
 test("nothing is cleaned away that the checks need from another part of the setup", () => {

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { kindsOfStep } from "../../../src/landing/setup/init/kinds.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
-import { projectOf } from "./project.ts";
+import { ownChecks, projectOf } from "./project.ts";
 
 const job = (steps, more = {}) => ({
   ...more,
@@ -16,7 +16,12 @@ async function plan(files, ...jobs) {
   const project = projectOf({ ...files, ".github/workflows/ci.yml": workflow });
   const planned = planChecks(project, await readCi(project));
   const verify = planned.settings.verify.map(({ run }) => run);
-  return { ...planned, leftOut: planned.leftOut(verify), verify: verify.join("\n") };
+  return {
+    ...planned,
+    checks: ownChecks(planned.checks),
+    leftOut: planned.leftOut(verify),
+    verify: ownChecks(verify).join("\n"),
+  };
 }
 
 const node = (scripts, ...tools) => ({
@@ -124,7 +129,7 @@ test("the packages that a task uses are installed", async () => {
   const files = { ...GO, Makefile: "lint:\n\tcd web && npx eslint", "web/package.json": "{}" };
   assert.match(
     (await plan(files, job(["make lint"]))).settings.setup.run,
-    /^go mod download && \(cd web && npm install/,
+    /^\(go mod download \|\| true\) && \(cd web && rm -rf node_modules && npm install/,
   );
 });
 

@@ -5,7 +5,7 @@ import { stringify } from "yaml";
 import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { missingPrograms } from "../../../src/landing/setup/init/programs.ts";
-import { asConfig, projectOf } from "./project.ts";
+import { asConfig, ownChecks, projectOf } from "./project.ts";
 
 const F = "$AGENTQ_FAILED";
 const skip = (command) => `if [ -z "${F}" ]; then ${command}; fi`;
@@ -99,10 +99,12 @@ test("the tests of all packages follow their installs and linters", async () => 
     ...within("web", node(TOOLS)),
     ...ci("npm test", "cd web && npm run lint && npm test"),
   });
-  assert.deepEqual(planChecks(project, await readCi(project)).settingsWithProbes.verify, [
-    "npm run --if-present prepare",
+  const { verify } = planChecks(project, await readCi(project)).settingsWithProbes;
+  const [scripts, ...rest] = ownChecks(verify);
+  assert.match(scripts, /npm install --no-save/);
+  assert.deepEqual(rest, [
     "cd web && npm run lint",
-    { run: "npm test", rerun: `npm run --if-present prepare && npm test -- ${F}` },
+    { run: "npm test", rerun: `${scripts} && npm test -- ${F}` },
     "cd web && npm test",
   ]);
 });

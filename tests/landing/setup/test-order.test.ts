@@ -3,7 +3,7 @@ import { test } from "node:test";
 import { stringify } from "yaml";
 import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
-import { projectOf } from "./project.ts";
+import { ownChecks, projectOf } from "./project.ts";
 
 test("tests that also build stay ahead of a later package's build", async () => {
   const steps = [["core", "test"], ["web", "run build"], ["web", "test"]]
@@ -19,6 +19,7 @@ test("tests that also build stay ahead of a later package's build", async () => 
       "web/package.json": JSON.stringify({ scripts: { test: "node --test", build: "node b.js" } }),
       ".github/workflows/ci.yml": stringify({ on: "pull_request", jobs: { a: { steps } } }),
     });
-    assert.match(planChecks(project, await readCi(project)).settings.verify[0].run, first);
+    const { verify } = planChecks(project, await readCi(project)).settings;
+    assert.match(ownChecks(verify)[0].run, first);
   }
 });

@@ -52,10 +52,10 @@ export function whatStaysCold(
   return notes;
 }
 
-/** An install after `||` runs only if something is missing. */
+/** An install in a condition or after `||` runs only if something is missing. */
 function installsIn(script: string): ShellCommand[] {
-  return readCommands(script).filter(({ words }, index, all) =>
-    INSTALL.test(words.join(" ")) && all[index - 1]?.next !== "||"
+  return readCommands(script).filter(({ words, within }, index, all) =>
+    INSTALL.test(words.join(" ")) && within !== "block" && all[index - 1]?.next !== "||"
   );
 }
 

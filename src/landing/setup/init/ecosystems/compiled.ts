@@ -1,4 +1,7 @@
-/** Ecosystems whose build tool fetches the dependencies by itself. */
+/**
+ * Ecosystems whose build tool fetches the dependencies by itself. A fetch ahead of time may ask for more than the checks
+ * need, so its failure is ignored.
+ */
 import { type CheckKind, inOrder } from "../kinds.ts";
 import { listPaths, type Project } from "../project.ts";
 import { resolve } from "../shell.ts";
@@ -100,7 +103,7 @@ export function go(files: Project): Package | null {
       files.has("vendor/modules.txt") || files.has("go.work") || project.has("go.work")
         ? undefined
         : {
-          run: "go mod download",
+          run: "(go mod download || true)",
           inputs: ["go.mod", "go.sum"],
           leavesNothing: true,
         },
@@ -209,17 +212,22 @@ export function dotnet(files: Project): Package | null {
   const targets = solutions.length > 0 ? solutions.slice(0, 1) : projects;
   const each = (action: string) =>
     targets.map((path) => `dotnet ${action} ${commandLine([path])}`).join(" && ");
+  // This runner takes its target only after an option, and the default one does not know these options.
+  const isTestingPlatform = /"runner"\s*:\s*"Microsoft\.Testing\.Platform"/i.test(
+    files.read("global.json"),
+  );
+  const option = solutions.length > 0 ? " --solution" : " --project";
   const needsWindows = projects.map(files.read).some((text) =>
     /<TargetFrameworkVersion>|<TargetFrameworks?>[^<]*(net4|-windows|-ios|-android)/.test(text)
   );
   // `dotnet test` alone passes over a project that no test refers to.
   const test = needsWindows
     ? { reason: "it targets another operating system" }
-    : `${each("build")} && ${each("test --no-build")}`;
+    : `${each("build")} && ${each(`test --no-build${isTestingPlatform ? option : ""}`)}`;
   return {
     earlyInstall: () =>
       needsWindows ? undefined : {
-        run: each("restore"),
+        run: `(${each("restore")} || true)`,
         inputs: [
           "*.{cs,fs,vb}proj",
           "*.{sln,slnx,props,targets}",

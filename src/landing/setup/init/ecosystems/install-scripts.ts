@@ -1,66 +1,84 @@
-/** The scripts of a JavaScript project that its own install runs. They may read any source, so each run repeats them. */
+/**
+ * What every run repeats of a JavaScript install. The project's own install scripts may read any source, and a task may
+ * add one, so the commands name none: the package manager runs those that the commit has.
+ */
 import { posix } from "node:path";
-import { reachedText } from "../reach.ts";
+import { commandLine } from "./ecosystem.ts";
 import type { Workspace } from "./javascript-workspace.ts";
 
-/** In the order in which they run. */
-const INSTALL_SCRIPTS = ["preinstall", "install", "postinstall", "prepublish", "prepare"];
-/** Install scripts that read none of the project's sources. */
+/** An extended regular expression for the name of an install script. */
+const SCRIPT_NAME = "(pre|post)?(install|prepare)|prepublish";
+const SCRIPT_KEY = `"(${SCRIPT_NAME})" *:`;
+/** Install scripts that read no file but the inputs of `setup`. */
 const BUILDS_NOTHING =
   /^(npx )?(husky( install)?|simple-git-hooks|lefthook install|patch-package|only-allow \w+)?( \|\| true)?$/;
+/** How pnpm's lock file lists a folder of which it installs a copy. */
+const PNPM_COPY = "type: directory";
 
-const hasScript = ({ manifests }: Workspace, folder: string, name: string): boolean =>
-  !BUILDS_NOTHING.test(manifests.get(folder)!.scripts[name] ?? "");
+const packagesOf = ({ members }: Workspace): string[] => ["", ...members];
 
-/** Whether the install does work on the package's sources that no `run` command repeats. */
-function isInseparable(workspace: Workspace, folder: string): boolean {
-  const { dependencies, devDependencies } = workspace.manifests.get(folder)!;
-  return hasScript(workspace, folder, "install") ||
-    workspace.files.has(posix.join(folder, "binding.gyp")) ||
-    // A `file:` dependency may be copied into node_modules.
-    Object.values({ ...dependencies, ...devDependencies }).some((from) => from.startsWith("file:"));
+export const hasInstallScripts = (workspace: Workspace): boolean =>
+  packagesOf(workspace).flatMap((folder) =>
+    Object.entries(workspace.manifests.get(folder)!.scripts)
+  )
+    .some(([name, script]) =>
+      RegExp(`^(${SCRIPT_NAME})$`).test(name) && !BUILDS_NOTHING.test(script)
+    );
+
+/** Whether the manager itself compiles or copies some of the project's sources. */
+export function installsSources(workspace: Workspace): boolean {
+  const { files, manifests } = workspace;
+  return files.read("pnpm-lock.yaml").includes(PNPM_COPY) ||
+    packagesOf(workspace).some((folder) => {
+      const { dependencies, devDependencies } = manifests.get(folder)!;
+      return files.has(posix.join(folder, "binding.gyp")) ||
+        Object.values({ ...dependencies, ...devDependencies }).some((from) =>
+          from.startsWith("file:")
+        );
+    });
 }
 
-export function installBuilds(workspace: Workspace): boolean {
-  return ["", ...workspace.members].some((folder) =>
-    isInseparable(workspace, folder) ||
-    INSTALL_SCRIPTS.some((name) => hasScript(workspace, folder, name))
+/** Runs `install` only if the commit has an install script or a copied package that `init` has not seen. */
+export function ifScriptsAppear(workspace: Workspace, install: string): string {
+  const { files, manager, memberGlobs } = workspace;
+  const paths = ["package.json", ...memberGlobs.map((glob) => `${glob}/package.json`)];
+  if (manager === "pnpm") paths.push("pnpm-lock.yaml");
+  const copies = { npm: "", pnpm: `|${PNPM_COPY}`, yarn: '|"file:', bun: '|"file:' }[manager];
+  const harmless = new Set(
+    packagesOf(workspace).flatMap((folder) =>
+      files.read(posix.join(folder, "package.json"))
+        .match(RegExp(`(?<=${SCRIPT_KEY} *)"[^"]*"`, "g")) ?? []
+    ),
   );
+  const search = harmless.size === 0
+    ? `grep -sqE '${SCRIPT_KEY}${copies}' ${paths.join(" ")}`
+    : `grep -soE '${SCRIPT_KEY} *"[^"]*"${copies}' ${paths.join(" ")} | grep -qvF ${
+      commandLine([...harmless].flatMap((script) => ["-e", script]))
+    }`;
+  return `if ${search}; then ${install}; fi`;
 }
 
-/** A script that edits the dependencies, or keeps its state among them, needs a fresh installation. */
-const TOUCHES_DEPENDENCIES = /patch|node_modules/;
-/** `node scripts/fix.js`, `./fix.sh` */
-const RUNS_FILE = /\.(?:[cm]?[jt]s|sh|py)\b|\bnode /;
+export const isForLaterScripts = (command: string): boolean =>
+  command.includes(`'${SCRIPT_KEY}`) && /; fi\)?$/.test(command);
+
+/** npm writes this after the scripts of the dependencies, and before those of the top package. */
+const NPM_RECORD = "node_modules/.package-lock.json";
 
 /**
- * The commands that run the scripts again. Null if only a whole install does that. So it is for the scripts of members,
- * after which the manager links their programs.
+ * Lets npm run the scripts again without installing the packages again. What is newer than npm's record is the work of
+ * an earlier run. In a folder such as `node_modules/.cache` it is deleted, and in a package it takes a whole install.
  */
-export function installScripts(workspace: Workspace, isModernYarn: boolean): string[] | null {
-  const { files, manager, members } = workspace;
-  const builds = (folder: string): boolean =>
-    INSTALL_SCRIPTS.some((name) => hasScript(workspace, folder, name));
-  if (["", ...members].some((folder) => isInseparable(workspace, folder))) return null;
-  if (members.some(builds) || /^ *ignore-scripts *= *true/m.test(files.read(".npmrc"))) return null;
-  const runsPrepublish = manager === "npm" || manager === "yarn";
-  const names =
-    (manager === "yarn" && isModernYarn
-      ? ["preinstall", "postinstall"]
-      : INSTALL_SCRIPTS.filter((name) => name !== "prepublish" || runsPrepublish))
-      .filter((name) => hasScript(workspace, "", name));
-  const isRepeatable = (name: string): boolean => {
-    const text = reachedText(files, `${manager} run ${name}`);
-    return !TOUCHES_DEPENDENCIES.test(text) && !(name.endsWith("install") && RUNS_FILE.test(text));
-  };
-  const keepsBuildState = files.list("").some((name) =>
-    name.startsWith("tsconfig") && /"tsBuildInfoFile".*node_modules/.test(files.read(name))
-  );
-  if (keepsBuildState || !names.every(isRepeatable)) return null;
-  // A task can remove a script. Yarn has no --if-present.
-  return names.map((name) =>
-    manager === "yarn"
-      ? `(! grep -q '"${name}" *:' package.json || yarn run ${name})`
-      : `${manager} run --if-present ${name}`
-  );
+export function npmScriptsAgain(options: string): string {
+  const changedPackages = `find node_modules/* -newer ${NPM_RECORD} 2>&1 | grep -q .`;
+  const deleteState = `find node_modules -type f -newer ${NPM_RECORD} -delete`;
+  return `if ${changedPackages}; then npm ci${options}; else ${deleteState} && npm install --no-save${options}; fi`;
 }
+
+/** Their install scripts write nothing that the checks need outside `node_modules`. */
+const SELF_CONTAINED =
+  /(^|\/)node_modules\/(@(biomejs|parcel|prisma|swc|tailwindcss)\/[^/]+|bcrypt|(better-)?sqlite3|core-js(-pure)?|esbuild|fsevents|lefthook|nx|prisma|protobufjs|sharp|simple-git-hooks|unrs-resolver|workerd)$/;
+
+/** Whether the script of a dependency may write into the checkout, where cleaning would remove its files. */
+export const dependenciesMayWrite = (npmLock: string): boolean =>
+  [...npmLock.matchAll(/"(node_modules\/[^"]+)": *\{[^{}]*"hasInstallScript": *true/g)]
+    .some(([, path]) => !SELF_CONTAINED.test(path!));

@@ -23,6 +23,8 @@ export interface Workspace {
   readonly manifests: ReadonlyMap<string, Manifest>;
   /** The subfolders that the install covers. */
   readonly members: readonly string[];
+  /** Words of a shell that expand to those folders, and to new ones beside them. */
+  readonly memberGlobs: readonly string[];
 }
 
 /** The version of each dependency that a command in `folder` can use. */

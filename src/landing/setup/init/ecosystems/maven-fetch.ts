@@ -28,10 +28,11 @@ export function mavenFetch(commands: readonly (readonly string[])[]): EarlyInsta
     ...new Set(all.filter((word) => /^\w+:check$/.test(word))),
     ...PHASES.filter((phase) => all.includes(phase)).slice(0, 1),
   ];
-  // Without tests, a goal may rightly fail, for example for its coverage.
+  // Without tests, a goal may rightly fail, for example for its coverage. A module may need another one's jar to compile.
   const rest = `${mvn} ${commandLine(["-q", "--fail-never", ...goals, ...NO_TESTS])}`;
+  const compile = `${mvn} --fail-never test-compile`;
   return {
-    run: [`${mvn} test-compile`, ...goals.length > 0 ? [rest] : []].join(" && "),
+    run: `(${[compile, ...goals.length > 0 ? [rest] : []].join(" && ")} || true)`,
     inputs: ["**/pom.xml", "/.mvn"],
   };
 }
