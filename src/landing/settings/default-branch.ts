@@ -11,6 +11,7 @@
  *
  * A named branch may name another in turn. So a team moves on by a change that lands where it has worked so far.
  */
+import type { DefaultBranch } from "../queue/chain/default-branch.ts";
 import type { BranchSetting } from "./named-branch.ts";
 
 export interface BranchFacts {
@@ -23,12 +24,7 @@ export interface BranchFacts {
   readonly worktree: BranchSetting;
 }
 
-export interface DefaultBranch {
-  readonly branch: string;
-  /** The branch of the origin's HEAD. */
-  readonly head: string;
-  /** Whose settings name it. Null if it is only the origin's HEAD. */
-  readonly namedBy: { readonly branch: string } | "worktree" | null;
+export interface Decision extends DefaultBranch {
   /** The branches whose settings led to this answer. */
   readonly sources: readonly string[];
   /** Why no call may rely on the answer. */
@@ -41,7 +37,7 @@ export interface DefaultBranch {
 /** The facts do not suffice. */
 export type Unread = { readonly unread: readonly string[] } | { readonly unlisted: true };
 
-export function decideDefaultBranch(facts: BranchFacts): DefaultBranch | Unread {
+export function decideDefaultBranch(facts: BranchFacts): Decision | Unread {
   const { head, settings, candidates, worktree } = facts;
   const ofHead = settings.get(head);
   if (ofHead === undefined) return { unread: [head] };
@@ -52,7 +48,7 @@ export function decideDefaultBranch(facts: BranchFacts): DefaultBranch | Unread 
   const ends = others.map((name) => follow(facts, name, null));
   const unread = ends.flatMap((end) => "unread" in end ? end.unread : []);
   if (unread.length > 0) return { unread: [...new Set(unread)] };
-  const named = ends.filter((end): end is DefaultBranch => "branch" in end && end.namedBy !== null);
+  const named = ends.filter((end): end is Decision => "branch" in end && end.namedBy !== null);
   // A release branch keeps the setting that it was cut with, which may be out of date.
   const confirmed = named.filter(({ branch }) => namedIn(settings.get(branch)) === branch);
   const branches = [...new Set(confirmed.map(({ branch }) => branch))];
@@ -80,7 +76,7 @@ function follow(
   { head, settings }: BranchFacts,
   start: string,
   namedBy: DefaultBranch["namedBy"],
-): DefaultBranch | { readonly unread: readonly string[] } {
+): Decision | { readonly unread: readonly string[] } {
   const sources: string[] = [];
   for (let branch = start;;) {
     const setting = settings.get(branch);

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { chooseQueue } from "../../../src/landing/client/call/choose-queue.ts";
+import { nextCopy } from "../../../src/landing/client/call/next-copy.ts";
 import { parseBranchConfig } from "../../../src/landing/settings/branch-config.ts";
 import { decideDefaultBranch } from "../../../src/landing/settings/default-branch.ts";
 import { parseBranchSetting } from "../../../src/landing/settings/named-branch.ts";
@@ -65,6 +66,27 @@ for (const [title, branches, queues, own, expected] of DEFAULTS) {
     assert.equal(found.problem?.is ?? found.branch, expected);
   });
 }
+
+test("an old copy of the settings is read again if the call cannot rely on it", () => {
+  const dev = { setting: { branch: "dev" } };
+  const none = { setting: null };
+  for (
+    const [trusts, copies, expected] of [
+      ["all", {}, ["main"]],
+      ["all", { main: none, dev: none }, "main"],
+      ["plausible", { main: none, dev }, "dev"],
+      ["plausible", { main: none, dev: none }, ["dev"]],
+      ["plausible", { main: dev, dev: { setting: "missing" } }, ["main", "dev"]],
+      ["none", { main: none, dev }, ["main", "dev"]],
+      ["none", { main: { ...none, tip: "1" }, dev }, ["dev"]],
+      ["none", { main: { ...none, wasAsked: true }, dev: { ...dev, tip: "2" } }, "dev"],
+    ]
+  ) {
+    const facts = { head: "main", candidates: ["dev"], worktree: null, trusts };
+    const step = nextCopy({ ...facts, copies: new Map(Object.entries(copies)) });
+    assert.deepEqual(step.read ?? step.found.branch, expected, JSON.stringify([trusts, copies]));
+  }
+});
 
 test("branch counts from level 0.15, also in a file that this version cannot land with", () => {
   const bytes = (settings) => Buffer.from(JSON.stringify({ verify: ["true"], ...settings }));

@@ -19,7 +19,7 @@ import { isOwn, isSameOrigin, type SubmitPlace } from "../../clone/outbox/matchi
 import { openOutbox, type SubmissionRecord } from "../../clone/outbox/submissions.ts";
 import { currentLine, lastSeenTip } from "../../clone/working-copy/switch/lines.ts";
 import type { Context } from "./context.ts";
-import { defaultBranchOf, reasonFor } from "./default-branch.ts";
+import { reasonFor } from "./default-branch.ts";
 import { placeOf, reaches, stateOrNull } from "./session.ts";
 import {
   lastNamedBranch,
@@ -126,11 +126,10 @@ function upstreamOf(context: Context): string | null {
  */
 export async function assertBranchIsClear(
   context: Context,
-  { origin, names }: Pick<Queue, "origin" | "names">,
+  { origin, names, defaultBranch: usual }: Pick<Queue, "origin" | "names" | "defaultBranch">,
 ): Promise<void> {
   if (context.branch !== null) return;
-  const usual = defaultBranchOf(origin);
-  const isNamed = usual !== null && usual.namedBy !== null;
+  const isNamed = usual !== undefined && usual.namedBy !== null;
   if (!isNamed) assertSettingsAgree(context, names.branchName);
   const upstream = upstreamOf(context);
   if (upstream === null || upstream === names.branchName) return;

@@ -1,8 +1,8 @@
 /**
- * Gives a call an origin whose HEAD is the default branch, which `branch` in `agentq.json` may name. So whatever follows
- * HEAD follows that setting, and a call has one answer from its first listing of refs to its last.
+ * Finds a call's default branch, which `branch` in `agentq.json` may name. Each of its listings of refs carries the
+ * answer beside the origin's HEAD, and that answer is the same from the first to the last.
  *
- * settings/default-branch.ts has the rule. The refs that it is likely to need come with that first listing.
+ * next-copy.ts says what to read. The refs that it is likely to need come with that first listing.
  */
 import { join } from "node:path";
 import { spell } from "../../../advice/spell.ts";
@@ -22,30 +22,28 @@ import {
   trackedSetting,
   worktreeSetting,
 } from "../../clone/working-copy/last-seen-default.ts";
+import {
+  type DefaultBranch,
+  defaultBranchIn,
+  type Listing,
+} from "../../queue/chain/default-branch.ts";
 import { queuedBranches } from "../../queue/chain/names.ts";
 import { CONFIG_FILE } from "../../settings/branch-config.ts";
-import { decideDefaultBranch, type DefaultBranch } from "../../settings/default-branch.ts";
+import type { Decision } from "../../settings/default-branch.ts";
 import type { BranchSetting } from "../../settings/named-branch.ts";
 import type { Context } from "./context.ts";
+import { type Copy, nextCopy, type Search } from "./next-copy.ts";
 import { fetchSetting, settingAtHand } from "./tip-setting.ts";
 
 const HEADS = "refs/heads/";
 
-/** A property, so that the copies which wrap an origin keep it. */
-const FOUND = Symbol("default branch");
-type Following = Origin & { readonly [FOUND]?: () => DefaultBranch | null };
-
-/** Null before the call has listed the origin's refs. */
-export const defaultBranchOf = (origin: Following): DefaultBranch | null =>
-  origin[FOUND]?.() ?? null;
-
 /** Its `refs` throws `branch-unknown` or `usage` if the call needs the default branch, and the settings give none. */
-export function withDefaultBranch(context: Context, origin: Origin): Following {
+export function withDefaultBranch(context: Context, origin: Origin): Origin {
   const listed = new Set<string>();
-  let found: DefaultBranch | null = null;
+  let found: Decision | null = null;
   let pending: Promise<unknown> | null = null;
 
-  async function refs(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot> {
+  async function refs(prefixes: readonly string[], signal?: AbortSignal): Promise<Listing> {
     while (pending) await pending;
     let listing: RefSnapshot;
     if (found) listing = await origin.refs(prefixes, signal);
@@ -55,7 +53,7 @@ export function withDefaultBranch(context: Context, origin: Origin): Following {
       ({ listing, found } = await search);
     }
     if (found.problem && context.branch === null) throw errorOf(found);
-    return found.namedBy === null ? listing : { ...listing, head: HEADS + found.branch };
+    return { ...listing, defaultBranch: found };
   }
 
   function inputs(prefixes: readonly string[]): Input[] | null {
@@ -66,7 +64,7 @@ export function withDefaultBranch(context: Context, origin: Origin): Following {
     if (clone.workTree) own.push(["text", join(clone.workTree, CONFIG_FILE)]);
     return [...ofRefs, ...own];
   }
-  return { ...origin, refs, [FOUND]: () => found, ...(origin.inputs && { inputs }) };
+  return { ...origin, refs, ...(origin.inputs && { inputs }) };
 }
 
 /** @param listed receives the prefixes on which the answer depends */
@@ -76,7 +74,7 @@ async function findDefault(
   asked: readonly string[],
   listed: Set<string>,
   signal: AbortSignal | undefined,
-): Promise<{ listing: RefSnapshot; found: DefaultBranch }> {
+): Promise<{ listing: RefSnapshot; found: Decision }> {
   const seen = lastSeen(context);
   const queues = `${context.namespace}/`;
   const tips = new Map<string, Oid>();
@@ -90,7 +88,7 @@ async function findDefault(
   listed.clear();
   const likely = [...seen.branches.map((name) => HEADS + name), ...seen.searches ? [queues] : []];
   const first = await list([...new Set([...asked, ...likely])]);
-  const head = first.head?.startsWith(HEADS) ? first.head.slice(HEADS.length) : "main";
+  const { head } = defaultBranchIn(first);
   const listing = {
     ...first,
     refs: new Map([...first.refs].filter(([name]) => asked.some((one) => name.startsWith(one)))),
@@ -98,52 +96,43 @@ async function findDefault(
 
   // A call for another branch needs the answer only for the wording of its hints.
   const isNeeded = context.branch === null || context.branch === head;
-  const settings = new Map<string, BranchSetting | "missing">();
-  const copies = new Map<string, SavedAnswer["copies"][number]>();
   /** Reads a branch's settings. Unless they must be current, it prefers an older copy to a request. */
-  async function read(name: string, mustBeCurrent: boolean): Promise<void> {
+  async function read(name: string, mustBeCurrent: boolean): Promise<Copy> {
     const tip = tips.get(HEADS + name);
-    if (tip === undefined && isListed(HEADS + name)) return void settings.set(name, "missing");
+    if (tip === undefined && isListed(HEADS + name)) return { setting: "missing" };
     const saved = seen.saved?.copies.find((copy) => copy.name === name);
     let setting = tip && saved?.tip === tip ? saved.setting : settingAtHand(context, origin, tip);
     const older = seen.settingOf(name);
     if (tip && setting === undefined && (mustBeCurrent || older === undefined && isNeeded)) {
       setting = await fetchSetting(context, origin, tip, name === (seen.named ?? head), signal);
     }
-    if (tip && setting !== undefined) copies.set(name, { name, tip, setting });
-    settings.set(name, setting === undefined ? older ?? null : setting);
+    return setting === undefined ? { setting: older ?? null } : { setting, tip };
   }
-  async function readAll(names: readonly string[], mustBeCurrent: boolean): Promise<void> {
+
+  let trusts: Search["trusts"] = context.needsTip === undefined ? "plausible" : "none";
+  if (context.branch !== null) trusts = "all";
+  let candidates: string[] | undefined = isNeeded ? undefined : seen.branches;
+  const copies = new Map<string, Copy>();
+  for (;;) {
+    const step = nextCopy({ head, copies, candidates, worktree: seen.worktree, trusts });
+    if ("found" in step) {
+      if (isNeeded) remember(context, step.found, seen.saved, copies);
+      return { listing, found: step.found };
+    }
+    if ("unlisted" in step) {
+      if (!isListed(queues)) await list([queues]);
+      const queued = queuedBranches(context.namespace, tips.keys());
+      candidates = queued.length > 0 ? queued : trackedThatName(context);
+      continue;
+    }
+    const { read: names, mustBeCurrent } = step;
     const unlisted = names.filter((name) =>
       !isListed(HEADS + name) &&
       (mustBeCurrent || origin.objects() || isNeeded && seen.settingOf(name) === undefined)
     );
     if (unlisted.length > 0) await list(unlisted.map((name) => HEADS + name));
-    for (const name of names) await read(name, mustBeCurrent);
-  }
-
-  let candidates: string[] | undefined = isNeeded ? undefined : seen.branches;
-  const confirmed = new Set<string>();
-  for (;;) {
-    const found = decideDefaultBranch({ head, settings, candidates, worktree: seen.worktree });
-    if ("unread" in found) await readAll(found.unread, false);
-    else if ("unlisted" in found) {
-      if (!isListed(queues)) await list([queues]);
-      const queued = queuedBranches(context.namespace, tips.keys());
-      candidates = queued.length > 0 ? queued : trackedThatName(context);
-    } else {
-      // Old copies serve a call that only reads, unless they lead to no settings or to a problem.
-      const isWeak = found.problem !== undefined || settings.get(found.branch) === null;
-      const doubtful = found.sources.filter((name) =>
-        context.branch === null && !confirmed.has(name) && !copies.has(name) &&
-        (context.needsTip !== undefined || isWeak && (name !== head || found.problem))
-      );
-      if (doubtful.length === 0) {
-        if (isNeeded) remember(context, found, seen.saved, copies);
-        return { listing, found };
-      }
-      for (const name of doubtful) confirmed.add(name);
-      await readAll(doubtful, true);
+    for (const name of names) {
+      copies.set(name, { ...await read(name, mustBeCurrent), wasAsked: mustBeCurrent });
     }
   }
 }
@@ -205,15 +194,19 @@ function trackedThatName(context: Context): string[] {
 
 function remember(
   context: Context,
-  { branch, head, namedBy, problem }: DefaultBranch,
+  { branch, head, namedBy, problem }: Decision,
   saved: SavedAnswer | null,
-  read: ReadonlyMap<string, SavedAnswer["copies"][number]>,
+  read: ReadonlyMap<string, Copy>,
 ): void {
   const clone = context.repositoryOrNull();
   if (clone === null || problem || namedBy === "worktree") return;
-  const kept = saved?.copies.filter(({ name }) => !read.has(name)) ?? [];
-  const copies = [...kept, ...read.values()].sort((a, b) => a.name < b.name ? -1 : 1);
-  const isPlain = namedBy === null && (read.get(head)?.setting || read.size < 2 && !saved);
+  const current = [...read].flatMap(([name, { tip, setting }]) =>
+    tip && setting !== "missing" ? [{ name, tip, setting }] : []
+  );
+  const kept = saved?.copies.filter(({ name }) => !read.get(name)?.tip) ?? [];
+  const copies = [...kept, ...current].sort((a, b) => a.name < b.name ? -1 : 1);
+  const headHasSettings = current.some(({ name, setting }) => name === head && setting);
+  const isPlain = namedBy === null && (headHasSettings || current.length < 2 && !saved);
   const answer = isPlain ? null : { named: namedBy === null ? null : branch, copies };
   saveAnswer(clone, redactUrl(context.remote), answer);
 }
@@ -226,7 +219,7 @@ export function reasonFor({ namedBy }: DefaultBranch): string {
   } names it`;
 }
 
-function errorOf(found: DefaultBranch): AgentqError {
+function errorOf(found: Decision): AgentqError {
   const { branch, head, namedBy, problem } = found;
   if (problem?.is === "disagreement") {
     const { branches } = problem;

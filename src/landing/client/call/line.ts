@@ -10,7 +10,6 @@ import {
   currentLine,
   hasLeftLine,
   lastSeenTip,
-  shortName,
   trackedBy,
   withLine,
 } from "../../clone/working-copy/switch/lines.ts";
@@ -21,6 +20,7 @@ import {
   writeNotes,
 } from "../../clone/working-copy/switch/notes.ts";
 import { lastNamedBranch, lastSeenHead } from "../../clone/working-copy/last-seen-default.ts";
+import { defaultBranchIn } from "../../queue/chain/default-branch.ts";
 import type { QueueFacts } from "./choose-queue.ts";
 import type { Context } from "./context.ts";
 import type { Call } from "./options.ts";
@@ -101,8 +101,8 @@ export async function usualBranch(context: Context): Promise<string> {
   const known = lastSeenHead(clone, context.remote);
   // After a rename, `git fetch --prune` leaves it pointing to nothing.
   if (known && clone.refs.get(`refs/remotes/${context.remote}/${known}`)) return known;
-  const { head } = await (await context.origin()).refs(["refs/heads/main"], context.signal);
-  return shortName(head ?? "main");
+  const origin = await context.origin();
+  return defaultBranchIn(await origin.refs(["refs/heads/main"], context.signal)).branch;
 }
 
 /**

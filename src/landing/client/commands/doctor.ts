@@ -46,6 +46,7 @@ async function originChecks(
       ? await context.origin()
       : await openWithoutClone(context, found);
   let read: Parameters<typeof installationChecks>[2];
+  let ofBranch: Check[] = [];
   try {
     const checks = await examineOrigin(open, {
       namespace: context.namespace,
@@ -57,10 +58,13 @@ async function originChecks(
       ...(found.problem === null && { caller: context }),
       signs: (queue) => livenessOf(context, queue).signs,
       contains: (commit, ancestor) => reaches(context, origin!, commit, ancestor, clone),
-      onOpened: ({ origin, names }, { tip }) => read = { origin, branch: names.branchName, tip },
+      onOpened({ origin, names, defaultBranch }, { tip }) {
+        read = { origin, branch: names.branchName, tip };
+        ofBranch = defaultBranchChecks(context, defaultBranch!, clone);
+      },
       signal,
     });
-    if (read) checks.push(...defaultBranchChecks(context, read.origin, clone));
+    checks.push(...ofBranch);
     if (clone && hasState) checks.push(...await installationChecks(context, clone, read));
     if (origin?.directory) {
       const hint = "Free some space there: every ticket and landing is written to it.";

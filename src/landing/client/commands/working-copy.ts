@@ -8,6 +8,7 @@ import type { OutgoingOptions } from "../../clone/working-copy/outgoing.ts";
 import type { UpstreamOptions } from "../../clone/working-copy/upstream.ts";
 import { commitInClone } from "../submission/prepare/commit.ts";
 import { type Call, callback, flag, integer, text } from "../call/options.ts";
+import type { DefaultBranch } from "../../queue/chain/default-branch.ts";
 import { guessedBranch } from "../call/session.ts";
 
 /**
@@ -37,12 +38,13 @@ function method<Schema extends z.ZodMiniObject, Document extends { warnings: str
 function upstreamOptions(context: Call<unknown>): UpstreamOptions {
   const { remote, branch, namespace, signal, progress } = context;
   context.needsTip = "in-clone";
-  async function checkBranch(chosen: string): Promise<void> {
+  async function checkBranch(chosen: string, defaultBranch: DefaultBranch): Promise<void> {
     const { queueNames } = await import("../../queue/chain/names.ts");
     const { assertBranchIsClear } = await import("../call/branch.ts");
     await assertBranchIsClear(context, {
       origin: await context.origin(),
       names: queueNames(namespace, chosen),
+      defaultBranch,
     });
   }
   return {

@@ -3,7 +3,7 @@ import { peek } from "../../../git/history/shallow-fetch.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../../git/types.ts";
 import { queuedBranches } from "../../queue/chain/names.ts";
-import { decideDefaultBranch, type DefaultBranch } from "../../settings/default-branch.ts";
+import { decideDefaultBranch, type Decision } from "../../settings/default-branch.ts";
 import { type BranchSetting, branchSettingAt } from "../../settings/named-branch.ts";
 import { MAX_SEARCHED_BRANCHES, settingInClone } from "./last-seen-default.ts";
 
@@ -15,7 +15,7 @@ export async function defaultBranchOfClone(
   origin: Origin,
   { head, namespace, refs }: { head: string; namespace: string; refs: ReadonlyMap<string, Oid> },
   signal: AbortSignal | undefined,
-): Promise<DefaultBranch> {
+): Promise<Decision> {
   async function read(branch: string): Promise<BranchSetting | "missing"> {
     const tip = refs.get(HEADS + branch);
     if (tip === undefined) return "missing";

@@ -29,6 +29,7 @@ import {
   queueNames,
   removedRef,
 } from "./names.ts";
+import { type DefaultBranch, defaultBranchIn } from "./default-branch.ts";
 import { readPastLag } from "../../../git/transport/stale-reads.ts";
 
 /** One landing queue: an origin, a branch and the names of its chains. */
@@ -44,7 +45,9 @@ export interface Queue {
   readonly options?: string;
   /** The same as data, for `spell`. */
   readonly flags?: Flags;
-  /** Whether the branch is the origin's HEAD. */
+  /** The origin's HEAD, the team's branch and the reason, as `openQueue` found them. */
+  readonly defaultBranch?: DefaultBranch;
+  /** Whether the branch is the default one. */
   readonly isDefault?: boolean;
 }
 
@@ -113,11 +116,10 @@ export async function openQueue(
   for (let attempt = 0;; attempt++) {
     const names = queueNames(namespace, branch);
     const advertised = await origin.refs(names.prefixes, signal);
-    const head = advertised.head?.startsWith("refs/heads/")
-      ? advertised.head.slice("refs/heads/".length)
-      : "main";
-    if (options.branch === null && head !== branch && attempt < 3) {
-      branch = head;
+    const defaultBranch = defaultBranchIn(advertised);
+    const usual = defaultBranch.branch;
+    if (options.branch === null && usual !== branch && attempt < 3) {
+      branch = usual;
       continue;
     }
     const { remote } = options;
@@ -127,12 +129,13 @@ export async function openQueue(
       chains,
       format: await origin.objectFormat?.(signal) ?? SHA1,
       options: [
-        ...(options.branch !== null && branch !== head ? ["--branch", shellWord(branch)] : []),
+        ...(options.branch !== null && branch !== usual ? ["--branch", shellWord(branch)] : []),
         ...(namespace === NAMESPACE ? [] : ["--namespace", shellWord(namespace)]),
       ].map((word) => ` ${word}`).join(""),
-      flags: { namespace, ...(options.branch !== null && branch !== head && { branch }) },
+      flags: { namespace, ...(options.branch !== null && branch !== usual && { branch }) },
       ...(remote !== undefined && { remote }),
-      isDefault: branch === head,
+      defaultBranch,
+      isDefault: branch === usual,
     };
     const snapshot = await interpretOrReread(queue, advertised.refs, signal);
     if (snapshot.tip === null && branch.startsWith("-")) {

@@ -13,6 +13,7 @@ import {
 } from "../../../clone/working-copy/last-seen-default.ts";
 import { lastSeenTip, shortName, trackedBy } from "../../../clone/working-copy/switch/lines.ts";
 import { sortByOrigin } from "../../../integrate/provenance/fetched.ts";
+import { defaultBranchIn } from "../../../queue/chain/default-branch.ts";
 import { CONFIG_FILE } from "../../../settings/branch-config.ts";
 import { branchSettingIn } from "../../../settings/named-branch.ts";
 import { parseRequirement } from "../../../settings/read-requirement.ts";
@@ -21,7 +22,6 @@ import { isInside, savedText } from "../../../setup/init/saved-file.ts";
 import type { InitDocument } from "../../../setup/init/schemas.ts";
 import { insertion, treeOf } from "../../../setup/init/upgrade/json-edits.ts";
 import { readFile } from "../../../setup/init/work-tree-project.ts";
-import { defaultBranchOf } from "../../call/default-branch.ts";
 import type { Call } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 
@@ -43,8 +43,7 @@ export async function branchToWrite(context: InitCall): Promise<string | undefin
 async function headOfOrigin(context: InitCall): Promise<string> {
   try {
     const origin = await context.origin();
-    await origin.refs(["refs/heads/main"], context.signal);
-    return defaultBranchOf(origin)!.head;
+    return defaultBranchIn(await origin.refs(["refs/heads/main"], context.signal)).head;
   } catch (error) {
     if (!isAgentqError(error) || context.signal.aborted) throw error;
     return "main";

@@ -6,7 +6,6 @@ import { orElse } from "../../../clone/tasks/holdings.ts";
 import { settingInClone } from "../../../clone/working-copy/last-seen-default.ts";
 import { CONFIG_FILE } from "../../../settings/branch-config.ts";
 import type { Context } from "../../call/context.ts";
-import { defaultBranchOf } from "../../call/default-branch.ts";
 import type { LandingSession } from "../../call/session.ts";
 
 /** Null unless the candidate names another branch than its base does. So other submits make no request. */
@@ -18,7 +17,7 @@ export async function objectionToMissingBranch(
   const clone = context.repository();
   const branch = settingInClone(clone, candidate)?.branch;
   if (!branch || branch === queue.names.branchName) return null;
-  if (branch === defaultBranchOf(origin)?.branch) return null;
+  if (branch === queue.defaultBranch?.branch) return null;
   const [base = tip] = tip && clone.objects.has(tip)
     ? orElse([], () => mergeBases(clone.objects, tip, candidate))
     : [];

@@ -1,5 +1,4 @@
 /** Decides whether a request may be queued. Every route asks here. It changes neither the queue nor the outbox. */
-import { defaultBranchOf } from "../../call/default-branch.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { askAboutOtherBranch } from "./other-branch.ts";
 import { type AgentqError, isAgentqError } from "../../../../errors.ts";
@@ -118,13 +117,12 @@ async function objectionOfSettings(
   request: SubmitRequest,
 ): Promise<AgentqError | null> {
   if (session === null || command === "try") return null;
-  const usual = defaultBranchOf(session.origin);
   const missing = await objectionToMissingBranch(context, session, request.candidate);
   // Only a branch that nothing but another copy of the settings names can lack its own.
-  const mayLackSettings = !session.queue.isDefault || usual?.namedBy;
+  const mayLackSettings = !session.queue.isDefault || session.queue.defaultBranch?.namedBy;
   if (missing || !mayLackSettings) return missing;
   const { objectionToUnchecked } = await import("./unchecked-branch.ts");
-  return await objectionToUnchecked(context, session, request, usual ?? {});
+  return await objectionToUnchecked(context, session, request);
 }
 
 async function objectionOfGuard(

@@ -6,10 +6,9 @@ import { spell } from "../../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { commitInfo, commitsBetween } from "../../../../git/history/history.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
-import type { Oid, Origin } from "../../../../git/types.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { addsNothing } from "../../../integrate/provenance/commits.ts";
 import { branchSettingAt } from "../../../settings/named-branch.ts";
-import { defaultBranchOf } from "../../call/default-branch.ts";
 import { wasCreatedByPush } from "../../call/foreign-branch.ts";
 import { type BranchConfig, branchConfigAt } from "../../../settings/branch-config.ts";
 import { isEnabled } from "../../../settings/requires.ts";
@@ -87,25 +86,19 @@ async function examine(
   }
   if (request.merge || !isAsked) return null;
   // The tickets below have answered for their own commits.
-  const head = headBesideDefault(session.origin);
+  const usual = session.queue.defaultBranch!;
   const added = provenance.commits.filter(({ oid, kind }) =>
-    kind === "new" && !(head && addsNothing(objects, oid)) &&
+    kind === "new" && !(usual.head !== usual.branch && addsNothing(objects, oid)) &&
     !below.some(({ commit }) => contains(context, commit, oid))
   ).map(({ oid }) => oid);
   const branches = branchesWith(admission, added);
-  const shared = await sharedAmong(admission, request, branches, head);
+  const shared = await sharedAmong(admission, request, branches);
   if (shared.length === 0) return null;
   const choices = isBranchChosen ? [] : branches.filter(({ name }) => shared.includes(name));
   const bases = branchedFrom(admission, request.candidate, new Set(added), choices);
   return isOwn
     ? questionAboutMerge(admission, request, shared, bases)
     : question(admission, request, config, shared, bases);
-}
-
-/** The branch of the origin's HEAD, if the settings make another one the default. */
-function headBesideDefault(origin: Origin): string | null {
-  const usual = defaultBranchOf(origin);
-  return usual && usual.head !== usual.branch ? usual.head : null;
 }
 
 /**
@@ -167,20 +160,20 @@ async function sharedAmong(
   { context, session }: Admission,
   { pr }: SubmitRequest,
   branches: readonly Branch[],
-  originHead: string | null,
 ): Promise<string[]> {
   if (branches.length === 0) return [];
   const headOf = ({ name }: Branch): string => `refs/heads/${name}`;
   const queueOf = ({ name }: Branch): string => `${context.namespace}/${name}/queue`;
   const wanted = ["HEAD", ...branches.map(headOf), ...branches.map(queueOf)];
-  const { refs, head } = await session!.origin.refs(wanted, context.signal);
+  const usual = session!.queue.defaultBranch!;
+  const { refs } = await session!.origin.refs(wanted, context.signal);
   function isPushedOnlyFromHere({ ref }: Branch): boolean {
     const log = readReflog(context.repository(), ref);
     return wasCreatedByPush(log) && log.every(({ message }) => message === "update by push");
   }
   const shared = branches.filter((branch) => {
     if (!refs.has(headOf(branch))) return false;
-    if (head === headOf(branch) || originHead === branch.name || refs.has(queueOf(branch))) {
+    if ([usual.branch, usual.head].includes(branch.name) || refs.has(queueOf(branch))) {
       return true;
     }
     return pr === undefined && !isPushedOnlyFromHere(branch);

@@ -11,7 +11,7 @@ import {
   CONFIG_FILE,
   readBranchConfig,
 } from "../../../settings/branch-config.ts";
-import type { DefaultBranch } from "../../../settings/default-branch.ts";
+import { defaultBranchIn } from "../../../queue/chain/default-branch.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 
@@ -20,10 +20,10 @@ export async function objectionToUnchecked(
   context: Context,
   { origin, queue, snapshot: { tip } }: LandingSession,
   request: SubmitRequest,
-  { namedBy = null }: Partial<DefaultBranch> = {},
 ): Promise<AgentqError | null> {
   if (request.verifyCmd || await hasSettings(context, origin, request.candidate)) return null;
   if (tip !== null && await hasSettings(context, origin, tip)) return null;
+  const namedBy = queue.defaultBranch?.namedBy ?? null;
   const source = namedBy === null || namedBy === "worktree" ? null : namedBy.branch;
   const usual = await defaultSettings(context, origin, source);
   if (usual === null || !isEnabled(usual, "checkedBranches")) return null;
@@ -72,7 +72,7 @@ async function defaultSettings(
 ): Promise<BranchConfig | null> {
   const likely = `refs/heads/${source ?? "main"}`;
   const listed = await origin.refs([likely], context.signal);
-  const ref = source === null ? listed.head ?? likely : likely;
+  const ref = `refs/heads/${source ?? defaultBranchIn(listed).branch}`;
   const tip = listed.refs.get(ref) ?? (await origin.refs([ref], context.signal)).refs.get(ref);
   if (tip === undefined) return null;
   try {

@@ -10,7 +10,6 @@ import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { taskOrTicketName } from "../../../queue/chain/task-names.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { recordOf } from "./step.ts";
-import { defaultBranchOf } from "../../call/default-branch.ts";
 
 /** Replaces the advice that the refusal alone would get. */
 export async function withDecision(
@@ -27,7 +26,7 @@ export async function withDecision(
   }
   const decision = await decisionOn(queue, snapshot, { ticket, candidate }, signal);
   // After a release or a hotfix, other work is for the branch that the settings name.
-  const isElsewhere = Boolean(defaultBranchOf(queue.origin)?.namedBy) && !queue.isDefault;
+  const isElsewhere = Boolean(queue.defaultBranch?.namedBy) && !queue.isDefault;
   const command = spell("start", isElsewhere ? { branch: null } : undefined);
   const { giveUp: _, ...rest } = document;
   if (decision && isClosing(decision) && requestsChanges(decision)) {
