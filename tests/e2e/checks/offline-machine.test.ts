@@ -9,9 +9,12 @@ import { installingProject } from "./installing.ts";
 
 const LOCK = "package-lock.json";
 
+/** Too many files for a spare, unless `warm` has installed them. */
+const MANY_FILES = "(cd node_modules; touch $(/usr/bin/seq 200))";
+
 /** As `npm ci` does, the setup removes the old installation before it asks the registry. */
 async function offlineContainer(settings = {}) {
-  const project = installingProject({ settings });
+  const project = installingProject({ install: MANY_FILES, settings });
   project.during('test -z "$OFFLINE" || { rm -rf node_modules; exit 1; }');
   const container = project.clone({ env: { AGENTQ_STATE: tempDir(), AGENTQ_LEASE_TTL: "1" } });
   await runJson(container, ["warm"]);
@@ -40,6 +43,42 @@ scenario("the old installation serves no other lock file, and outlasts it", asyn
   const installs = project.installs();
   assert.equal((await project.submit(container)).status, 0);
   assert.equal(project.installs(), installs);
+});
+
+scenario("a change of the lock file copies only what warm installed, or is tiny", async () => {
+  const project = installingProject({ install: `test ! -e large || ${MANY_FILES}` });
+  const record = join(project.shared, "spares");
+  project.during(`ls .. | grep -c ^spare- >${record}`);
+  const agent = project.clone();
+  async function hasSpare(files) {
+    assert.equal((await project.submit(agent, files)).status, 0);
+    return Number(fs.readFileSync(record, "utf8")) > 0;
+  }
+  await project.submit(agent);
+  assert.equal(await hasSpare({ [LOCK]: "2", large: "" }), true);
+  assert.equal(await hasSpare({ [LOCK]: "3" }), false);
+  assert.equal((await runJson(agent, ["warm"])).outcome, "up-to-date");
+  await project.submit(agent);
+  assert.equal(await hasSpare({ [LOCK]: "4" }), true);
+  assert.equal(await hasSpare({ [LOCK]: "5" }), false);
+});
+
+scenario("an installation that 0.15 warmed gets a spare, also after other runs", async () => {
+  const { project, container } = await offlineContainer();
+  const state = container.env.AGENTQ_STATE;
+  const unmarked = [state, container.dir].flatMap((top) =>
+    fs.readdirSync(top, { recursive: true }).map((path) => join(top, path))
+  ).filter((path) => /(agentq-setup|verify[^/]*\.json)$/.test(path)).filter((path) => {
+    const text = fs.readFileSync(path, "utf8");
+    fs.writeFileSync(path, text.replace(/,\\?"isWarmed\\?":true/, ""));
+    return text.includes("isWarmed");
+  });
+  assert.ok(unmarked.length > 0);
+  assert.equal((await project.submit(container)).status, 0);
+  agentCommit(container, { [LOCK]: "2" });
+  await runJson(container, ["try"], 1);
+  git(container.dir, "reset", "-q", "--hard", "HEAD~");
+  assert.equal((await project.submit(container)).status, 0);
 });
 
 scenario(

@@ -6,6 +6,7 @@ import { join } from "node:path";
 import { contained } from "../../helpers/containers.ts";
 import { size } from "../../helpers/size.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
+import { installingProject } from "../checks/installing.ts";
 import { lfsOrigin, WITH_GIT, withServer } from "../harness/lfs.ts";
 import { scenario } from "../harness/scenario.ts";
 
@@ -85,5 +86,29 @@ for (
     });
     assert.deepEqual([error.code, error.message.includes(disk)], ["io-error", true]);
     assert.equal((await runJson(agent, ["wait", "0"])).outcome, "landed");
+  });
+}
+
+const INSTALL = "head -c 6000000 /dev/zero >node_modules/packages";
+
+for (
+  const [what, parts] of [
+    ["build", { install: INSTALL, check: BUILD }],
+    ["build that cleans up", { install: INSTALL, check: `{ ${BUILD} || { rm out; false; }; }` }],
+    ["install", { install: `${INSTALL} && ${BUILD} && rm out` }],
+  ]
+) {
+  scenario(`a spare installation gives its room to the ${what}`, async () => {
+    const project = installingProject(parts);
+    const agent = project.clone({ env: { PATH: "/usr/bin:/bin" } });
+    agentCommit(agent, { "package-lock.json": "2" });
+    const disk = join(project.state, "checkouts");
+    mkdirSync(disk, { recursive: true });
+    const script = 'mount -t tmpfs -o size=16m,mode=700 none "$0" && "$1" warm && exec "$@"';
+    const { status, stdout, stderr } = await run(agent, ["try"], {
+      wrapper: contained("sh", "-c", script, disk),
+    });
+    assert.equal(status, 0, stdout + stderr);
+    assert.equal(project.installs(), 3, "the run starts over once");
   });
 }

@@ -12,6 +12,7 @@ import {
   type WorktreeLock,
 } from "../../../git/worktree/worktree-lock.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
+import { removeSpares } from "./unused-checkouts.ts";
 
 /** With less than this, a result cannot be recorded. */
 const LEAST = { bytes: 1 << 20, inodes: 32 };
@@ -23,7 +24,7 @@ const emptied = (path: string): string =>
 const LOW_BYTES = 1 << 30;
 const NO_SPACE = /No space left on device|ENOSPC|Disk quota exceeded/i;
 
-function isDiskFull(path: string, leastBytes: number = LEAST.bytes): boolean {
+export function isDiskFull(path: string, leastBytes: number = LEAST.bytes): boolean {
   try {
     const { bavail, bsize, blocks, ffree, files } = statfsSync(path);
     // A file system that does not track blocks or inodes reports a total of 0.
@@ -101,7 +102,7 @@ export function ranOutOfSpace(
   return true;
 }
 
-/** Runs `work`. If the disk is full, empties the idle worktrees and, if that removed any files, retries once. */
+/** Runs `work`. If the disk is full, removes the spares, empties the idle worktrees and, if that removed any files, retries once. */
 export async function withRoom<T>(
   repository: Repository,
   directory: () => string,
@@ -114,13 +115,15 @@ export async function withRoom<T>(
     } catch (error) {
       if (!isFull(error)) throw error;
       let freed: string[];
+      let hadSpares: boolean;
       try {
+        hadSpares = removeSpares(directory());
         // Also do this after the last attempt, so that a checkout that does not fit frees its space.
         freed = listWorktrees(repository, directory()).filter(emptyIfFree);
       } catch {
         throw error;
       }
-      if (freed.length === 0 || tries > 1) throw error;
+      if (freed.length === 0 && !hadSpares || tries > 1) throw error;
       for (const path of freed) warn?.(emptied(path));
     }
   }

@@ -16,6 +16,10 @@ export { recordOwner } from "../../queue/objects/owner.ts";
 const POOL_NAME = /^[0-9a-f]{12}-([0-9a-f]{6})(-shared)?$/;
 /** The prefix of a checkout whose removal has begun. */
 const REMOVED = "removed-";
+/** The prefix of a checkout's spare installation. See runs/spare.ts. */
+export const SPARE = "spare-";
+
+const retiredPath = (pool: string): string => join(pool, REMOVED + randomBytes(8).toString("hex"));
 
 const DAY_MS = 24 * 3600_000;
 /** Checkouts are only a cache, so any that were not used for this long are removed. */
@@ -65,6 +69,19 @@ export function sweepCheckouts(pools: readonly string[]): void {
   }
 }
 
+/** Removes the spares of a pool. Each is renamed first, so that no run puts half of one back. Returns true if there was any. */
+export function removeSpares(pool: string): boolean {
+  const spares = namesIn(pool).filter((name) => name.startsWith(SPARE));
+  for (const name of spares) {
+    attempt(() => {
+      const retired = retiredPath(pool);
+      fs.renameSync(join(pool, name), retired);
+      removeCheckout(retired);
+    });
+  }
+  return spares.length > 0;
+}
+
 /** Returns true if no checkout remains. */
 function removeCheckouts(
   pool: string,
@@ -85,7 +102,7 @@ function removeCheckouts(
  * @returns its new path, or false if it is in use or is not a checkout
  */
 function retire(pool: string, name: string): string | false {
-  const [path, retired] = [join(pool, name), join(pool, REMOVED + randomBytes(8).toString("hex"))];
+  const [path, retired] = [join(pool, name), retiredPath(pool)];
   const isCheckout = fs.lstatSync(join(path, ".git"), { throwIfNoEntry: false })?.isFile();
   if (!isCheckout && fs.readdirSync(path).length > 0) return false;
   if (hasExpiredLock(pool, name)) fs.rmSync(`${path}.lock`, { force: true });

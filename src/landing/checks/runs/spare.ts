@@ -1,12 +1,14 @@
 /**
- * Keeps a checkout's installation while `setup` makes a new one, because the machine may have lost its registry.
+ * Keeps what `warm` has installed while `setup` installs again, because such a machine may have no registry. Any other
+ * installation gets a spare only if it is tiny, since a copy can take much longer than the install.
  *
  *   spare-<checkout>/spare.json   the receipt, and the path of each part
  *   spare-<checkout>/0, 1, …      the parts
  *   spare-<checkout>/.git         makes it a checkout to unused-checkouts.ts, which removes it in the end
  *
  * A spare returns only after a failed `setup`, and its receipt then decides which commits it serves. It is dropped
- * once a run has passed, and is not replaced before that. The caller holds the checkout's lock.
+ * once a run has passed, and is not replaced before that. The caller holds the checkout's lock, but
+ * `removeSpares` may take a spare away at any time if the disk is full.
  */
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
@@ -17,7 +19,8 @@ import { openWorkTree, parentOf } from "../../../git/worktree/work-tree.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { cacheRule } from "../../settings/cache.ts";
 import type { LocalFile } from "../checkouts/local-files.ts";
-import { removeCheckout } from "../checkouts/unused-checkouts.ts";
+import { removeCheckout, SPARE } from "../checkouts/unused-checkouts.ts";
+import { readCacheState } from "./cache-state.ts";
 import { type Checkout, type FilledCheckout, trackedIn } from "./checkout-state.ts";
 import { forgetSetup, madeBy, readReceipt, receiptPath, receiptSchema } from "./setup-receipt.ts";
 import { readJson } from "./state-files.ts";
@@ -25,9 +28,11 @@ import type { Check } from "./types.ts";
 
 const spareSchema = z.object({ receipt: receiptSchema, parts: z.array(z.string()) });
 
+const TINY = { entries: 100, bytes: 2 ** 20 };
+
 type Place = FilledCheckout & { readonly localFiles?: readonly LocalFile[] | undefined };
 
-const spareOf = (path: string): string => join(dirname(path), `spare-${basename(path)}`);
+const spareOf = (path: string): string => join(dirname(path), SPARE + basename(path));
 const readSpare = (path: string) => readJson(join(spareOf(path), "spare.json"), spareSchema);
 
 /** Paths in a checkout have one character for each byte. */
@@ -84,6 +89,19 @@ function partsOf(place: Place, paths: readonly string[]): string[] {
   return paths.flatMap(split);
 }
 
+function isTiny(checkout: string, parts: readonly string[]): boolean {
+  const files = openWorkTree(checkout);
+  const paths = [...parts];
+  let bytes = 0;
+  for (const path of paths) {
+    const stat = files.glance(path);
+    if (stat?.isDirectory()) files.list(path).forEach(({ name }) => paths.push(`${path}/${name}`));
+    else bytes += stat?.size ?? 0;
+    if (paths.length > TINY.entries || bytes > TINY.bytes) return false;
+  }
+  return true;
+}
+
 /** An installation that is not whole, or that the disk cannot hold twice, gets no spare. */
 async function save(
   { path, gitDir, localFiles = [] }: Place,
@@ -103,11 +121,14 @@ async function save(
   if (!outputs.every((output) => isKept(output) || isLocal(output))) return;
   const spare = spareOf(path);
   dropSpare(path);
+  // Before 0.16, only the state of the caches records a warm-up.
+  const isWarmed = receipt.isWarmed || readCacheState(gitDir) === "warmed";
   try {
+    if (!isWarmed && !isTiny(path, parts)) return;
     fs.mkdirSync(spare);
     fs.writeFileSync(join(spare, ".git"), "");
     for (const [i, part] of parts.entries()) await transfer(below(path, part), below(spare, i));
-    const saved = { receipt: { ...receipt, outputs, untouched: [] }, parts };
+    const saved = { receipt: { ...receipt, outputs, untouched: [], isWarmed }, parts };
     fs.writeFileSync(join(spare, "spare.json"), JSON.stringify(saved));
   } catch (error) {
     if (errnoOf(error) === null) throw error;
