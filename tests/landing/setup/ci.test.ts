@@ -5,6 +5,7 @@ import { stringify } from "yaml";
 import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { asConfig, ownChecks, projectOf } from "./project.ts";
+import { pipBuild, uvBuild } from "./python-builds.ts";
 
 async function plan(files) {
   const project = projectOf(files);
@@ -121,8 +122,9 @@ test("the CI's commands are adapted to each ecosystem", async () => {
           "uv run --frozen ruff check",
           'pytest --cov=a -m "not slow"',
         ],
+        uvBuild(),
         "uv run --locked ruff check",
-        "uv run --locked python -m pytest -m 'not slow'",
+        "uv run --locked pytest -m 'not slow'",
       ],
       [
         { "Cargo.toml": "[workspace]" },
@@ -292,7 +294,9 @@ test("the package manager is the one with which the CI installs", async () => {
     "poetry.lock": "",
     ...workflow({ a: job(["poetry install"]) }),
   };
-  assert.deepEqual((await plan(python)).checks, [". .venv/bin/activate && python -m pytest"]);
+  const [build, ...checks] = (await plan(python)).checks;
+  assert.match(build, /poetry install --only-root$/);
+  assert.deepEqual(checks, [". .venv/bin/activate && python -m pytest"]);
 });
 
 test("many jobs may share an anchor, but aliases may not multiply", async () => {
@@ -310,13 +314,18 @@ test("a given command runs in the environment of the setup", () => {
   const given = (files, command) => planChecks(projectOf(files), { jobs: [], unread: [] }, command);
   const python = (folder) => ({ [`${folder}test_a.py`]: "", [`${folder}requirements.txt`]: "" });
   const two = { ...python("a/"), ...python("b/") };
+  const build = pipBuild("pytest -r requirements.txt");
   for (
     const [files, command, prefix] of [
-      [python(""), "make test", ". .venv/bin/activate && "],
-      [python(""), "serve & pytest", ". .venv/bin/activate; "],
-      [python(""), ". .venv/bin/activate && pytest", ""],
-      [python("api/"), "make test", ". api/.venv/bin/activate && "],
-      [two, "pytest b/tests", ". b/.venv/bin/activate && "],
+      [python(""), "make test", `${build} && . .venv/bin/activate && `],
+      [python(""), "serve & pytest", `${build} || exit; . .venv/bin/activate; `],
+      [python(""), ". .venv/bin/activate && pytest", `${build} && `],
+      [python("api/"), "make test", `(cd api && ${build}) && . api/.venv/bin/activate && `],
+      [
+        two,
+        "pytest b/tests",
+        `(cd a && ${build}) && (cd b && ${build}) && . b/.venv/bin/activate && `,
+      ],
       [PNPM, "pnpm lint && pnpm test", ""],
       [PNPM, "tsc", 'export PATH="$PWD"/node_modules/.bin:"$PATH" && '],
     ]

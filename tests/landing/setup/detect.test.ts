@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { detectChecks, detectSettings } from "../../../src/landing/setup/init/detect.ts";
 import { asConfig, ownChecks, projectOf } from "./project.ts";
+import { UV_OWN } from "./python-builds.ts";
 
 const detect = (files, verifyCmd = undefined) =>
   asConfig(detectSettings(projectOf(files), verifyCmd));
@@ -22,7 +23,9 @@ const node = (scripts = {}, more = {}) => ({
 const npm = (...args) => ({ ...node(...args), "package-lock.json": "" });
 const [PIP, PYTEST] = [".venv/bin/pip install -q", ". .venv/bin/activate && python -m pytest"];
 const TEST = { "test_a.py": "" };
-const VENV = `python3 -m venv --clear .venv && ${PIP}`;
+const NEW_VENV = "python3 -m venv --clear .venv";
+const INSTALL = `${PIP} --use-pep517 --log .venv/pip.log`;
+const VENV = `${NEW_VENV} && ${INSTALL}`;
 
 test("the caches of Turborepo and Nx are kept, but not Nx's index alone", () => {
   const cacheWith = (files) => detect({ ...npm(), ...files }).cache.slice(1);
@@ -92,31 +95,31 @@ test("installing becomes the setup, unless it builds the project", () => {
     ],
     [
       { "tests/test_a.py": "", "tests/requirements.txt": "", "pyproject.toml": "[project]" },
-      `${VENV} pytest -r tests/requirements.txt -e .`,
-      PYTEST,
+      null,
+      `${VENV} pytest -r tests/requirements.txt -e . && ${PYTEST}`,
     ],
     [
       {
         ...TEST,
         "pyproject.toml": '[project]\n[project.optional-dependencies]\ntest = ["pytest"]',
       },
-      `${VENV} pytest -e '.[test]'`,
-      PYTEST,
+      null,
+      `${VENV} pytest -e '.[test]' && ${PYTEST}`,
     ],
     [
       { ...TEST, "pyproject.toml": '[dependency-groups]\ntests = ["pytest"]' },
-      `${VENV} 'pip>=25.1' && ${PIP} pytest --group tests`,
+      `${NEW_VENV} && ${PIP} 'pip>=25.1' && ${INSTALL} pytest --group tests`,
       PYTEST,
     ],
     [
-      { ...TEST, "setup.py": "ext_modules=[]" },
+      { ...TEST, "setup.py": "from setuptools import setup" },
       null,
       `${VENV} pytest -e . && ${PYTEST}`,
     ],
     [
       { ...TEST, "uv.lock": "" },
-      "uv sync --locked",
-      "uv run --locked --with pytest python -m pytest",
+      `${UV_OWN} && uv sync --locked $own && uv pip install -q -p .venv pytest`,
+      "uv run --locked python -m pytest",
     ],
 
     [
@@ -224,7 +227,7 @@ test("packages in subfolders are checked, unless another covers them or they are
   );
   assert.deepEqual(verify, ["cd 'my web' && npm test", `cd services/api && ${PYTEST}`]);
   assert.ok(setup.inputs.includes("/my web/package-lock.json"));
-  assert.deepEqual(cache, ["node_modules", "/services/api/.venv", "*.egg-info"]);
+  assert.deepEqual(cache, ["node_modules", "/services/api/.venv"]);
   assert.deepEqual(regenerate[0].paths, ["/my web/package-lock.json"]);
   assert.equal(
     detectChecks(projectOf(files))[0],

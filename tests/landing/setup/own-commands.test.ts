@@ -5,6 +5,7 @@ import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { kindsOfStep } from "../../../src/landing/setup/init/kinds.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { ownChecks, projectOf } from "./project.ts";
+import { uvBuild } from "./python-builds.ts";
 
 const job = (steps, more = {}) => ({
   ...more,
@@ -80,7 +81,7 @@ test("a command is respelled only to suit a lander, and keeps its selection", as
       [
         UV,
         ["uv run --group style ruff check", "coverage run -m pytest -k quick"],
-        "uv run --locked --group style ruff check\nuv run --locked python -m pytest -k quick",
+        `${uvBuild()}\nuv run --locked --group style ruff check\nuv run --locked python -m pytest -k quick`,
       ],
       [
         { "Cargo.toml": "[workspace]" },
@@ -274,13 +275,13 @@ test("a test runner keeps its options, and what is dropped is named", async () =
       [
         UV,
         "pytest --doctest-modules --junitxml=a.xml",
-        "uv run --locked python -m pytest --doctest-modules",
+        `${uvBuild()}\nuv run --locked pytest --doctest-modules`,
         "--junitxml=a.xml",
       ],
       [
         UV,
         "pytest --cov=a --cov-fail-under=90",
-        "uv run --locked python -m pytest --cov=a --cov-fail-under=90",
+        `${uvBuild()}\nuv run --locked pytest --cov=a --cov-fail-under=90`,
       ],
     ]
   ) {

@@ -6,10 +6,15 @@ import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
 import { planChecks } from "../../../src/landing/setup/init/plan.ts";
 import { missingPrograms } from "../../../src/landing/setup/init/programs.ts";
 import { asConfig, ownChecks, projectOf } from "./project.ts";
+import { pipBuild, uvBuild } from "./python-builds.ts";
 
 const F = "$AGENTQ_FAILED";
 const skip = (command) => `if [ -z "${F}" ]; then ${command}; fi`;
-const PYTEST = ". .venv/bin/activate && python -m pytest";
+const ACTIVATE = ". .venv/bin/activate";
+const BUILD = `${ACTIVATE} && ${pipBuild("pytest")}`;
+const PYTEST = `(${BUILD}) && ${ACTIVATE} && python -m pytest`;
+const BARE_PYTEST = `(${BUILD}) && ${ACTIVATE} && pytest`;
+const IN_B = `cd b && ${ACTIVATE} && python -m pytest`;
 const python = (settings = "") => ({ "pyproject.toml": settings, "tests/test_a.py": "" });
 const node = (scripts, more = {}) => ({
   "package.json": JSON.stringify({ scripts, devDependencies: { vitest: "3", turbo: "2" } }),
@@ -31,7 +36,7 @@ async function rerunsOf(files) {
   const plan = planChecks(project, await readCi(project));
   const { verify, checks, stopsOldLanders } = asConfig({
     ...plan.settingsWithProbes,
-    requires: "0.13",
+    requires: "0.15",
   });
   assert.deepEqual([verify, stopsOldLanders], [asConfig(plan.settings).verify, true]);
   return checks.flatMap(({ rerun }) => rerun ?? []);
@@ -62,15 +67,15 @@ test("Jest, Vitest, Bun and pytest get the failed files, and only builds run bes
     [node({ test: "jest --coverage" }, { "jest.config.js": "  // coverageThreshold: undefined," }), `npm test -- ${F}`],
     [node({}, { "bun.lock": "", ...ci("bun test") }), `bun test ${F}`],
     [node({ test: "jest" }, { "test/a.js": "", ...ci("npm test -- test") }), `npm test -- ${F}`],
-    [{ ...python(), ...ci("pytest tests/ -m 'not slow'") }, `${PYTEST} ${F} -m 'not slow'`],
-    [{ ...python(), "a/x": "", "b/x": "", ...ci("pytest --ignore a b tests") }, `${PYTEST} --ignore a ${F}`],
+    [{ ...python(), ...ci("pytest tests/ -m 'not slow'") }, `${BARE_PYTEST} ${F} -m 'not slow'`],
+    [{ ...python(), "a/x": "", "b/x": "", ...ci("pytest --ignore a b tests") }, `${BARE_PYTEST} --ignore a ${F}`],
     [python(), `${PYTEST} ${F}`],
     [python('[tool.pytest.ini_options]\naddopts = "--cov tests"'), `${PYTEST} ${F}`],
-    [{ ...python(), ...ci("pytest -m 'not slow'") }, `${PYTEST} -m 'not slow' ${F}`],
-    [{ ...python(), "uv.lock": "" }, `uv run --locked --with pytest python -m pytest ${F}`],
+    [{ ...python(), ...ci("pytest -m 'not slow'") }, `${BARE_PYTEST} -m 'not slow' ${F}`],
+    [{ ...python(), "uv.lock": "" }, `${uvBuild("--locked --inexact")} && uv run --locked python -m pytest ${F}`],
     [{ ...within("a", node({ test: "mocha" })), ...within("b", python()), ...within("c", node({ test: "jest" })) },
-      `cd b && ${PYTEST} ${F}`],
-    [{ ...within("a", node({ test: "tsc && mocha" })), ...within("b", python()) }, `(cd a && npm test) && cd b && ${PYTEST} ${F}`],
+      `(cd b && ${BUILD}) && ${IN_B} ${F}`],
+    [{ ...within("a", node({ test: "tsc && mocha" })), ...within("b", python()) }, `(cd b && ${BUILD}) && (cd a && npm test) && ${IN_B} ${F}`],
   ]) assert.deepEqual(await rerunsOf(files), [rerun]);
 });
 

@@ -9,6 +9,7 @@
  * In the last three, `setup` may leave build output behind, which `cleanAfter` removes. Where that is not possible,
  * the checks do the work.
  */
+import { posix } from "node:path";
 import type { Setup } from "../../settings/branch-config.ts";
 import { commandLine, type EarlyInstall, inFolder, type Install } from "./ecosystems/ecosystem.ts";
 import { type FoundPackage, isRunBy } from "./ecosystems/find-packages.ts";
@@ -37,7 +38,7 @@ export interface Installs {
 export function planInstalls(project: Project, request: InstallRequest): Installs {
   const { packages, canInstallInCheck } = request;
   const content = contentInstalls(project);
-  const early = earlyInstalls(project, request, content.length > 0);
+  const { early, cleans } = earlyInstalls(project, request, content.length > 0);
   const inChecks = packages.filter((found) =>
     readsSources(found) && canInstallInCheck(found) && !early.get(found)?.repeat
   );
@@ -53,7 +54,7 @@ export function planInstalls(project: Project, request: InstallRequest): Install
     inputs: installs.some(({ inputs }) => inputs === null)
       ? ["**"]
       : [...new Set(installs.flatMap(({ inputs }) => inputs ?? []))],
-    ...([...early.values()].some(({ leavesNothing }) => !leavesNothing) && { cleanAfter: true }),
+    ...(cleans && { cleanAfter: true }),
   };
   const repeated = [...early].flatMap(([found, { repeat }]) =>
     repeat?.length ? [{ found, runs: repeat }] : []
@@ -68,7 +69,7 @@ function earlyInstalls(
   project: Project,
   { packages, commands, canInstallInCheck, installsEarly }: InstallRequest,
   fetchesContent: boolean,
-): Map<FoundPackage, EarlyInstall> {
+): { early: Map<FoundPackage, EarlyInstall>; cleans: boolean } {
   const offered = new Map<FoundPackage, EarlyInstall>();
   for (const found of installsEarly ? packages : []) {
     const install = earlyInstallOf(project, found, commands);
@@ -80,7 +81,10 @@ function earlyInstalls(
       ? !canInstallInCheck(found) && !offered.get(found)?.repeat
       : found.install?.writesSources === true;
   const canClean = !fetchesContent && !packages.some(needsOutput);
-  return new Map([...offered].filter(([, { leavesNothing }]) => canClean || leavesNothing));
+  const early = [...offered].filter(([, one]) =>
+    canClean || one.leavesNothing || one.worksUncleaned
+  );
+  return { early: new Map(early), cleans: canClean && early.some(([, one]) => !one.leavesNothing) };
 }
 
 function earlyInstallOf(
@@ -110,4 +114,4 @@ function fromTop(folder: string, { run, inputs }: Install): Install {
 }
 
 export const patternFromTop = (folder: string, pattern: string): string =>
-  folder === "" ? pattern : `/${folder.replace(/[\\*?[{]/g, "\\$&")}/${pattern.replace(/^\//, "")}`;
+  folder === "" ? pattern : posix.join("/", folder.replace(/[\\*?[{]/g, "\\$&"), pattern);

@@ -1,4 +1,5 @@
 /** Read-only access to the project that `init` sets up. */
+import { posix } from "node:path";
 
 /** The files that a clean checkout would have. */
 export interface Project {
@@ -21,8 +22,8 @@ export function pathWithin(folder: string, path: string): string | null {
 /** The same files, with paths that start in `folder`. */
 export const subfolder = (project: Project, folder: string): Project =>
   folder === "" ? project : ({
-    has: (path) => project.has(joinPath(folder, path)),
-    read: (path) => project.read(joinPath(folder, path)),
+    has: (path) => project.has(posix.join(folder, path)),
+    read: (path) => project.read(posix.join(folder, path)),
     list: (directory) => project.list(joinPath(folder, directory)),
   });
 

@@ -6,6 +6,8 @@ import { readCommands, type ShellCommand } from "./shell.ts";
 
 const INSTALL =
   /(^|[ /])((npm|pnpm|yarn|bun|bundle|pip3?|poetry|composer) install|npm ci|uv sync)( |$)/;
+/** These build the checkout's own packages. */
+const ONLY_BUILDS = /^(uv sync .*--offline|.* poetry install --only-root)$/;
 const MAX_NAMED = 3;
 const MAX_COMMAND_LENGTH = 80;
 
@@ -55,7 +57,8 @@ export function whatStaysCold(
 /** An install in a condition or after `||` runs only if something is missing. */
 function installsIn(script: string): ShellCommand[] {
   return readCommands(script).filter(({ words, within }, index, all) =>
-    INSTALL.test(words.join(" ")) && within !== "block" && all[index - 1]?.next !== "||"
+    INSTALL.test(words.join(" ")) && !ONLY_BUILDS.test(words.join(" ")) && within !== "block" &&
+    all[index - 1]?.next !== "||"
   );
 }
 

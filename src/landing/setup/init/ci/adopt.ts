@@ -277,7 +277,12 @@ const kindsOf = ({ kinds, purpose, run }: RecognizedCheck, { text }: CiCommand):
 
 function adopt(job: JobState, step: ShellStep, command: CiCommand, match: Match): void {
   const { owner, recognized } = match;
-  if (recognized.purpose === "install") return;
+  if (recognized.purpose === "install") {
+    const { leftOut: reason } = recognized;
+    const listed = { source: job.source, step: fromTop(command.folder, command.text) };
+    if (reason) job.leftOut.push({ ...listed, reason, kinds: ["other"] });
+    return;
+  }
   const { purpose, run, suite, systemTests, isPartial = false } = recognized;
   const listed = {
     source: job.source,

@@ -2,12 +2,18 @@
 import { shellWord } from "../../../../platform/process/shell-word.ts";
 import type { CheckKind } from "../kinds.ts";
 import type { Project } from "../project.ts";
+import type { ShellCommand } from "../shell.ts";
 
 /**
  * Returns null if the folder has no package of this kind.
  * @param ciCommands what the CI runs in the folder
+ * @param ciJobs what each job runs in the folder and below it, also through tasks and scripts
  */
-export type Ecosystem = (files: Project, ciCommands: readonly string[]) => Package | null;
+export type Ecosystem = (
+  files: Project,
+  ciCommands: readonly string[],
+  ciJobs?: readonly (readonly ShellCommand[])[],
+) => Package | null;
 
 export interface Package {
   readonly install?: Install | undefined;
@@ -61,6 +67,8 @@ export interface EarlyInstall {
   readonly repeat?: readonly string[] | undefined;
   /** It writes nothing into the checkout. */
   readonly leavesNothing?: boolean;
+  /** It is also of use if what it writes cannot be removed right away. */
+  readonly worksUncleaned?: boolean;
 }
 
 /** A command that would refuse good work. The reason is a clause, such as "it needs a browser". */
@@ -84,7 +92,13 @@ export interface RecognizedCheck {
   readonly systemTests?: string;
 }
 
-export type Recognized = { readonly purpose: "install" } | RecognizedCheck;
+interface RecognizedInstall {
+  readonly purpose: "install";
+  /** Says what the settings lack of it. */
+  readonly leftOut?: string;
+}
+
+export type Recognized = RecognizedInstall | RecognizedCheck;
 
 export const INSTALLS: Recognized = { purpose: "install" };
 export const NO_TESTS: Unusable = { reason: "no tests were found" };

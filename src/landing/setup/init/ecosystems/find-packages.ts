@@ -1,6 +1,7 @@
 /** The table of ecosystems, and the search for their packages in a project's folders. */
 import type { CiJob } from "../ci/types.ts";
 import { listPaths, pathWithin, type Project, subfolder } from "../project.ts";
+import { reach } from "../reach.ts";
 import { readCommands } from "../shell.ts";
 import { cargo, cmake, dotnet, go, gradle, maven } from "./compiled.ts";
 import { type Ecosystem, NO_TESTS, type Package } from "./ecosystem.ts";
@@ -26,7 +27,7 @@ const ECOSYSTEMS: readonly Row[] = [
   { name: "Deno", detect: deno, runners: /\bdeno\b/i },
   { name: "Rust", detect: cargo, runners: /\bcargo\b/i },
   { name: "Go", detect: go, runners: /\b(go|gotestsum)\b/i },
-  { name: "Python", detect: python, runners: /\b(python3?|pytest|tox|nox|hatch|uv|poetry)\b/i },
+  { name: "Python", detect: python, runners: /\b(python3?|pytest|tox|nox|hatch|uvx?|poetry)\b/i },
   { name: "Ruby", detect: ruby, runners: /\b(bundle|rspec|rake|rails)\b/i },
   { name: "Maven", detect: maven, runners: /\bmvnw?\b/i },
   { name: "Gradle", detect: gradle, runners: /\bgradlew?\b/i },
@@ -51,8 +52,11 @@ const AUXILIARY =
 
 /** The packages of a project. Each comes before those below it. */
 export function findPackages(project: Project, jobs: readonly CiJob[] = []): FoundPackage[] {
-  const commands = jobs.flatMap(({ steps }) => steps).flatMap((step) =>
-    "script" in step && step.optional === null ? readCommands(step.script, step.folder) : []
+  const stepsOf = ({ steps }: CiJob) =>
+    steps.flatMap((step) => "script" in step && step.optional === null ? [step] : []);
+  const commands = jobs.flatMap(stepsOf).flatMap((step) => readCommands(step.script, step.folder));
+  const reached = jobs.map((job) =>
+    stepsOf(job).flatMap((step) => reach(project, step.script, step.folder))
   );
   const folders = listPaths(project, FOLDER_DEPTH)
     .filter((path) => !AUXILIARY.test(path) && project.list(path).length > 0);
@@ -61,6 +65,12 @@ export function findPackages(project: Project, jobs: readonly CiJob[] = []): Fou
     // CMake is often run in a build folder, which may be anywhere.
     const ciCommands = commands.filter((one) => one.folder === folder || one.words[0] === "cmake")
       .map(({ words }) => words.join(" "));
+    const ciJobs = reached.map((job) =>
+      job.flatMap((one) => {
+        const below = pathWithin(folder, one.folder);
+        return below === null ? [] : [{ ...one, folder: below }];
+      })
+    );
     for (const { name, detect, isFallback } of ECOSYSTEMS) {
       const isCovered = found.some((outer) => {
         const below = pathWithin(outer.folder, folder);
@@ -68,7 +78,7 @@ export function findPackages(project: Project, jobs: readonly CiJob[] = []): Fou
         if (isFallback && outer.test !== NO_TESTS) return true;
         return outer.ecosystem === name && (outer.includes?.(below) ?? true);
       });
-      const detected = isCovered ? null : detect(subfolder(project, folder), ciCommands);
+      const detected = isCovered ? null : detect(subfolder(project, folder), ciCommands, ciJobs);
       if (detected) found.push({ ...detected, ecosystem: name, folder });
     }
   }

@@ -1,102 +1,81 @@
 /** Python projects that use pip, uv or Poetry, and test with pytest or Django. Each installs into `.venv`. */
-import { parse as parseToml } from "smol-toml";
-import * as z from "zod/mini";
 import { joinPath, listPaths, type Project } from "../project.ts";
+import type { ShellCommand } from "../shell.ts";
+import { djangoObstacle, NEEDS_VARIABLES } from "./django.ts";
+import { commandLine, NO_TESTS, type Package, type Unusable } from "./ecosystem.ts";
+import { ciTests, pytestIn, withoutRunner } from "./python-ci.ts";
+import { fetchesFor, LINTERS, recognize, toolInstalls } from "./python-commands.ts";
+import { environmentOf } from "./python-environments.ts";
 import {
-  commandLine,
-  flagsWithValues,
-  INSTALLS,
-  NO_TESTS,
-  type Package,
-  portable,
-  type Recognized,
-  REWRITES,
-  systemTestsIn,
-  type Unusable,
-} from "./ecosystem.ts";
-import { entryPoint } from "./entry-points.ts";
+  filesReadFrom,
+  hasManifest,
+  MANIFESTS,
+  readPyproject,
+  TEST_REQUIREMENTS,
+} from "./python-manifest.ts";
 
-const table = z.catch(z.record(z.string(), z.unknown()), {});
-const pyprojectSchema = z.object({
-  project: z.catch(z.optional(z.looseObject({ "optional-dependencies": table })), undefined),
-  "build-system": z.optional(z.unknown()),
-  "dependency-groups": table,
-  tool: z.catch(z.record(z.string(), table), {}),
-});
-
-function readPyproject({ read }: Project): z.output<typeof pyprojectSchema> {
-  try {
-    return pyprojectSchema.parse(parseToml(read("pyproject.toml")));
-  } catch {
-    // The install reports what is wrong with the file.
-    return pyprojectSchema.parse({});
-  }
-}
-
-const REQUIREMENTS = [
-  ...["", "-dev", "_dev", "-test", "_test"].map((use) => `requirements${use}.txt`),
-  ...["dev", "test"].flatMap((use) => [`${use}-requirements.txt`, `requirements/${use}.txt`]),
-];
-const MANIFESTS = ["pyproject.toml", "setup.py", "setup.cfg", "manage.py", ...REQUIREMENTS];
-/** These list what the project's own tests need, so they do not make their folder a package. */
-const TEST_REQUIREMENTS = ["tests/requirements.txt", "test/requirements.txt"];
-const COMPILES =
-  /ext[-_]modules|cffi_modules|cython|maturin|scikit.build|mesonpy|setuptools.rust|pybind11/i;
-/** Settings with which a build backend writes a file, such as one that holds the version. */
-const GENERATES = /version[-_]file|write_to|\bhooks\b|cmdclass|^build *=|poetry\.build/m;
 const TEST_FILE_DEPTH = 5;
 const ACTIVATE = ". .venv/bin/activate";
+const AS_MODULE = ["python", "-m", "pytest"];
 
-interface Environment {
-  readonly install: string;
-  readonly inputs: readonly string[];
-  /** What a command begins with in order to run in the environment, unless that is activated. */
-  readonly runner?: string;
-  /** Text in which the names of the installed packages occur. */
-  readonly declared: string;
-}
-
-export function python(files: Project, ciCommands: readonly string[]): Package | null {
+export function python(
+  files: Project,
+  ciCommands: readonly string[],
+  ciJobs: readonly (readonly ShellCommand[])[] = [],
+): Package | null {
   const { has, read, list } = files;
-  const isMarked = [...MANIFESTS, "pytest.ini", "conftest.py"].some(has) ||
+  const isPackage = MANIFESTS.some((name) => hasManifest(files, name));
+  const isMarked = isPackage || ["pytest.ini", "conftest.py"].some(has) ||
     ["", "tests", "test"].flatMap(list).some(isTestFile);
   if (!isMarked) return null;
-  const isWorkspace = has("uv.lock") && readPyproject(files).tool.uv?.workspace !== undefined;
-  const hasManifest = MANIFESTS.some(has);
+  const isWorkspace = readPyproject(files).tool.uv?.workspace !== undefined;
   // A subfolder with a manifest has its own dependencies.
   const includes = (folder: string) =>
     isWorkspace || !MANIFESTS.map((name) => `${folder}/${name}`)
-      .some((path) => has(path) && !(hasManifest && TEST_REQUIREMENTS.includes(path)));
+      .some((path) => hasManifest(files, path) && !(isPackage && TEST_REQUIREMENTS.includes(path)));
   const paths = listPaths(files, TEST_FILE_DEPTH, includes);
+  const testFiles = paths.filter(isTestFile);
   const settings = ["pytest.ini", "tox.ini", ...MANIFESTS].map(read).join("\n");
   const isDjango = has("manage.py") && /django/i.test(read("manage.py"));
-  const usesPytest = !isDjango || /pytest[-_]django/.test(settings);
-  const hasTests = !usesPytest || paths.some(isTestFile) || /^python_files\b/m.test(settings);
-  const environment = environmentOf(
+  const jobs = ciTests(
     files,
-    usesPytest ? "pytest" : "django",
-    isWorkspace,
-    ciCommands,
+    ciJobs.map((job) => job.filter(({ folder }) => folder === "" || isWorkspace)),
   );
-  const { runner = "" } = environment;
-  const pytestRunner = runner && !mentions(environment.declared, "pytest")
-    ? `${runner}--with pytest `
-    : runner;
-  const testCommand = usesPytest
-    ? `${pytestRunner}python -m pytest`
-    : `${runner}python manage.py test --noinput`;
+  const usesPytest = !isDjango || /pytest[-_]django/.test(settings);
+  const hasTests = !usesPytest || testFiles.length > 0 || /^python_files\b/m.test(settings);
+  const linters = ciJobs.flat().map(({ words }) => withoutRunner(words)[0] ?? "")
+    .filter((tool) => LINTERS.test(tool));
+  const tools = [usesPytest ? "pytest" : "django", ...linters];
+  const environment = environmentOf(files, { tools, ci: jobs[0], ciCommands });
+  const { runner = "", install, prepare, build, isInstalled } = environment;
   const obstacle = isDjango ? djangoObstacle(files, paths) : null;
-  const test = obstacle ?? (hasTests ? testCommand : NO_TESTS);
-  const builds = COMPILES.test(read("pyproject.toml") + read("setup.py"));
+  // The CI may put the top folder on the path in a way that is not carried over.
+  const needsTop = !isInstalled && importsFromTop(files, testFiles);
+
+  function testLike(call: readonly string[]): string | Unusable {
+    if (obstacle !== null || !hasTests) return obstacle ?? NO_TESTS;
+    if (!usesPytest) return `${runner}python manage.py test --noinput`;
+    return runner + pytestIn(needsTop || !call.includes("pytest") ? AS_MODULE : call);
+  }
+
+  const named = [...filesReadFrom(files, ["."]).map((path) => `/${path}`), ...environment.inputs];
+  const inputs = [...new Set(["**/pyproject.toml", "/setup.py", "/setup.cfg", ...named])]
+    .filter((pattern) => !/^\/(?!\.\.).*(pyproject\.toml|requirements[^/]*\.txt)$/.test(pattern));
   const isOldPoetry = /generated by Poetry 1\./.test(read("poetry.lock"));
-  const inputs = ["pyproject.toml", "setup.py", "setup.cfg", ...environment.inputs];
+  const project = { files, environment, jobs, testFiles, testLike };
   return {
-    install: {
-      run: environment.install,
-      inputs: builds ? null : inputs,
-      writesSources: has("setup.py") || GENERATES.test(read("pyproject.toml")),
-    },
-    earlyInstall: () => builds ? { run: environment.install, inputs } : undefined,
+    install: { run: install, inputs: isInstalled || isWorkspace ? null : inputs },
+    earlyInstall: (commands) => ({
+      run: [
+        ...new Set(fetchesFor(environment, commands)),
+        install,
+        ...prepare,
+        ...new Set(toolInstalls(commands)),
+      ].join(" && "),
+      inputs,
+      repeat: [build],
+      worksUncleaned: true,
+    }),
     activate: runner ? undefined : ACTIVATE,
     activationFor(command, folder) {
       const script = joinPath(folder.replace(/^-/, "./-"), ".venv/bin/activate");
@@ -104,186 +83,27 @@ export function python(files: Project, ciCommands: readonly string[]): Package |
         ? null
         : commandLine([".", script]);
     },
-    test,
+    test: testLike(jobs[0]?.call ?? AS_MODULE),
     compile: isDjango && obstacle !== NEEDS_VARIABLES
       ? `${runner}python manage.py check`
       : undefined,
-    // An environment with a compiled copy of the project must not reach the next run.
-    cache: builds ? [] : ["/.venv", "*.egg-info"],
+    cache: ["/.venv"],
     locks: {
       "uv.lock": "uv lock",
       "poetry.lock": isOldPoetry ? "poetry lock --no-update" : "poetry lock",
     },
     includes,
-    recognize: (words, folder) => folder === "" ? recognize(files, environment, test, words) : null,
+    recognize: (words, folder) => folder === "" ? recognize(project, words) : null,
   };
 }
 
 const isTestFile = (path: string): boolean => /(^|\/)test_[^/]*\.py$|_test\.py$/.test(path);
 
-const mentions = (text: string, name: string): boolean =>
-  new RegExp(`(?<![\\w.-])${name}(?![\\w-])`, "i").test(text);
-
-/** The key under which a project lists what its tests need. */
-const testKey = (lists: object = {}): string | undefined =>
-  ["test", "tests", "testing", "dev"].find((name) => name in lists);
-
-function environmentOf(
-  files: Project,
-  framework: string,
-  isWorkspace: boolean,
-  ciCommands: readonly string[],
-): Environment {
-  const { has, read } = files;
-  const { project, tool, "dependency-groups": groups, "build-system": backend } = readPyproject(
-    files,
-  );
-  const extras = project?.["optional-dependencies"];
-  const [extra, group] = [testKey(extras), testKey(groups)];
-  const chosen = [project?.dependencies, extra && extras?.[extra], group && groups[group]];
-  const ciInstallsWithPoetry = has("poetry.lock") &&
-    ciCommands.some((line) => /^poetry (install|sync)\b/.test(line));
-  if (has("uv.lock") && !ciInstallsWithPoetry) {
-    const flags = commandLine([
-      "--locked",
-      ...isWorkspace ? ["--all-packages"] : [],
-      ...extra ? ["--extra", extra] : [],
-      ...group && group !== "dev" ? ["--group", group] : [],
-    ]);
-    return {
-      install: `uv sync ${flags}`,
-      inputs: ["uv.lock"],
-      runner: `uv run ${flags} `,
-      declared: JSON.stringify([chosen, groups.dev, tool.uv?.["dev-dependencies"]]),
-    };
-  }
-  if (has("poetry.lock") || tool.poetry?.dependencies !== undefined) {
-    // Poetry would otherwise install into an active environment, or into a shared one that keeps old packages.
-    const own =
-      "env -u VIRTUAL_ENV -u CONDA_PREFIX POETRY_VIRTUALENVS_CREATE=true POETRY_VIRTUALENVS_IN_PROJECT=true";
-    return {
-      install: `rm -rf .venv && ${own} poetry install${extra ? ` --extras ${extra}` : ""}`,
-      inputs: ["poetry.lock"],
-      declared: JSON.stringify([chosen, groups.dev, tool.poetry]),
-    };
-  }
-  const isPackage = has("setup.py") || project !== undefined || backend !== undefined;
-  const requirements = [...REQUIREMENTS, ...TEST_REQUIREMENTS].filter(has);
-  const packages = [
-    framework,
-    ...requirements.map((path) => `-r ${path}`),
-    ...isPackage ? [extra ? `-e '.[${extra}]'` : "-e ."] : [],
-    ...group ? [`--group ${group}`] : [],
-  ];
-  // Older versions of pip have no --group.
-  const installs = [...group ? ["'pip>=25.1'"] : [], packages.join(" ")]
-    .map((words) => `.venv/bin/pip install -q ${words}`);
-  return {
-    // Without --clear, a dependency that was removed would stay installed.
-    install: ["python3 -m venv --clear .venv", ...installs].join(" && "),
-    inputs: ["*requirements*", "constraints*.txt"],
-    declared: JSON.stringify(chosen) + requirements.map(read).join("\n").replace(/#.*/g, ""),
-  };
-}
-
-const NEEDS_VARIABLES: Unusable = { reason: "its settings need environment variables" };
-
-function djangoObstacle({ read }: Project, paths: readonly string[]): Unusable | null {
-  const settings = paths.filter((path) =>
-    /(^|\/)settings(\/(base|common|__init__))?\.py$/.test(path)
-  )
-    .map(read).join("\n").replace(/^\s*#.*/gm, "");
-  const withoutDefault =
-    /environ\[[^\]]+\](?!\s*=[^=])|\b(env(\.\w+)?|config)\(\s*["']\w+["']\s*\)|SECRET_KEY\s*=\s*os\.[\w.]+\([^,)]+\)\s*$/m;
-  if (withoutDefault.test(settings)) return NEEDS_VARIABLES;
-  const server = /backends\.(postg|mysql|oracle)\w*|dj_database_url|env\.db\b/.exec(settings)?.[0];
-  return server && !settings.includes("sqlite") ? { reason: `its settings use ${server}` } : null;
-}
-
-const LINTERS = /^(ruff|mypy|(based)?pyright|ty|flake8|pylint|black|isort)$/;
-const RUNNER_FLAGS = ["--group", "--only-group", "--extra", "--python", "-p"];
-
-/** Removes a leading `uv run`, `poetry run`, `coverage run -m` or `python -m`. */
-function withoutRunner(words: readonly string[]): readonly string[] {
-  if (/^python[\d.]*$/.test(words[0] ?? "")) {
-    return withoutRunner(words.slice(words[1] === "-m" ? 2 : 1));
-  }
-  if (words[0] === "coverage" && words[1] === "run" && words.includes("-m")) {
-    return words.slice(words.indexOf("-m") + 1);
-  }
-  if (!/^(uv|poetry)$/.test(words[0] ?? "") || words[1] !== "run") return words;
-  const start = words.findIndex((word, index) =>
-    index > 1 && !word.startsWith("-") && !RUNNER_FLAGS.includes(words[index - 1]!)
-  );
-  return start < 0 ? [] : withoutRunner(words.slice(start));
-}
-
-function recognize(
-  files: Project,
-  { runner = "", declared }: Environment,
-  test: string | Unusable,
-  words: readonly string[],
-): Recognized | null {
-  const { has } = files;
-  // uvx installs the tool itself.
-  const isFetched = words[0] === "uvx" && runner !== "";
-  const command = isFetched ? words.slice(1) : withoutRunner(words);
-  const [tool = "", ...rest] = command;
-  if (
-    /^(pip[3x]? install|uv (sync|pip|venv|python)|poetry (install|sync|config)|venv)\b/.test(
-      command.join(" "),
+/** Whether a test imports a module of the top folder. */
+function importsFromTop({ has, read, list }: Project, testFiles: readonly string[]): boolean {
+  return testFiles.some((path) =>
+    [...read(path).matchAll(/^(?:from|import) (\w+)/gm)].some(([, name = ""]) =>
+      has(`${name}.py`) || list(name).some((file) => file.endsWith(".py"))
     )
-  ) {
-    return INSTALLS;
-  }
-  const isDjango = /(^|\/)manage\.py$/.test(tool) && rest[0] === "test";
-  if (isDjango || tool === "pytest") {
-    if (typeof test !== "string" || test.endsWith("pytest") === isDjango) {
-      return { purpose: "test", run: test, suite: "" };
-    }
-    const own = portable(rest.slice(isDjango ? 1 : 0)).filter((word) => word !== "--noinput");
-    const paths = own.filter((word, index) =>
-      !/^--(cov|ignore|deselect|rootdir)$|^-c$/.test(own[index - 1] ?? "") && has(word)
-    );
-    const marker = flagsWithValues(own, ["-m", "--tag"]).join(" ");
-    return {
-      purpose: "test",
-      run: systemTestsIn([...paths, marker.includes("not ") ? "" : marker].join(" ")) ??
-        `${test} ${commandLine(own)}`.trim(),
-      suite: [...isDjango ? own : paths, marker, ...flagsWithValues(own, ["-k"])].join(" "),
-    };
-  }
-  const entry = /^(uv|poetry)$/.test(words[0] ?? "") ? entryPoint(files, command) : null;
-  if (entry) return typeof entry.run === "string" ? { ...entry, run: runner + entry.run } : entry;
-  if (!LINTERS.test(tool)) return null;
-  const isFormatter = tool === "black" || tool === "isort" || rest[0] === "format";
-  const rewrites = isFormatter
-    ? !rest.some((word) => word.startsWith("--check") || tool === "ruff" && word === "--diff")
-    : rest.includes("--fix");
-  if (rewrites) return { purpose: "lint", run: REWRITES };
-  let prefix: string | null = runner;
-  if (isFetched) prefix = "uvx ";
-  else if (!mentions(declared, tool)) prefix = runner ? runnerWith(files, runner, tool) : null;
-  if (prefix === null) {
-    return {
-      purpose: "lint",
-      run: { reason: `${tool} is not among the dependencies of the tests` },
-    };
-  }
-  // These two would also examine the environment, which CI usually has elsewhere.
-  const readsEverything = /^(flake8|pylint)$/.test(tool) &&
-    (rest.includes(".") || !rest.some(has));
-  if (readsEverything) return { purpose: "lint", run: { reason: "it would also examine .venv" } };
-  return { purpose: "lint", run: prefix + commandLine(command) };
-}
-
-/** Adds the group or extra that has the tool to a `uv run`. Null if there is none. */
-function runnerWith(files: Project, runner: string, tool: string): string | null {
-  const { project, "dependency-groups": groups } = readPyproject(files);
-  const tables = { "--group": groups, "--extra": project?.["optional-dependencies"] ?? {} };
-  for (const [flag, lists] of Object.entries(tables)) {
-    const name = Object.keys(lists).find((key) => mentions(JSON.stringify(lists[key]), tool));
-    if (name !== undefined) return `${runner}${commandLine([flag, name])} `;
-  }
-  return null;
+  );
 }

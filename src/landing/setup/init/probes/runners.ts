@@ -43,7 +43,7 @@ const RUNNERS: readonly Runner[] = [
     threshold: /coverageThreshold/,
   },
   {
-    call: /^(uv run .*)?python -m pytest(?= |$)/,
+    call: /^(uv run (\S+ )*?)?(python -m )?pytest(?= |$)/,
     option:
       / (-[vqxsl]+|-r\w+|--[\w-]+=\S+|--(no-[\w-]+|strict(-\w+)?|verbose|quiet|exitfirst|showlocals|doctest-modules|disable-warnings)|(-[ckmnopW]|--(cov(-report|-config)?|ignore|deselect|durations|maxfail|tb|timeout|dist|color|numprocesses)) [^\s-]\S*|-n\w+)(?= |$)/g,
     settingsFile: /^(pyproject\.toml|\.?pytest\.(ini|toml)|tox\.ini|setup\.cfg|\.coveragerc)$/,

@@ -1,0 +1,149 @@
+/** Finds out how the CI prepares and calls a project's Python tests. */
+import type { Project } from "../project.ts";
+import type { ShellCommand } from "../shell.ts";
+
+export type Installer = "uv" | "poetry" | "pip";
+
+/** One command that installs packages. */
+export interface CiInstall {
+  readonly installer: Installer;
+  /** The command as the CI has it. */
+  readonly line: string;
+  /** What `init` can carry over: each option with its value, and each package. */
+  readonly parts: readonly (readonly string[])[];
+  readonly dropped: readonly string[];
+}
+
+export interface CiTests {
+  readonly installs: readonly CiInstall[];
+  /** The call of pytest or Django. */
+  readonly call: readonly string[];
+}
+
+const TAKES_VALUE =
+  /^(-[cefiprCEP]|--((no-|only-)?(group|extra)|extras|with(out|-\w+)?|only|(\w+-)?package|project|python|resolution|requirement|constraint|editable|find-links|[\w-]*index-url|(no|only)-binary|upgrade-strategy|env-file))$/;
+/** The options that choose what is installed. */
+const CARRIED: Readonly<Record<Installer, RegExp>> = {
+  uv:
+    /^--((no-|only-)?(group|extra)|all-(extras|groups|packages)|no-(dev|default-groups|editable)|with)$/,
+  poetry: /^(-E|--(extras|with|without|only|all-(extras|groups)|no-root))$/,
+  pip:
+    /^(-[cefir]|--(requirement|constraint|editable|group|no-deps|find-links|(extra-)?index-url))$/,
+};
+/** The options that make no difference to a new environment. */
+const IMMATERIAL =
+  /^(-[qvnpU]+|--|--(quiet|verbose|locked|frozen|dev|python|isolated|sync|upgrade|system|user|(no-)?ansi|no-(sync|interaction|progress|cache(-dir)?)|disable-pip-version-check))$/;
+const CHOOSES_LIST = /(^| )(-[rE]|--(all-\w+|extras?|group|with))\b|[[,]\w/g;
+const INSTALLERS = /^(pip|uv|poetry)(?![\w-])/;
+
+/** Each option with its value, and each operand. */
+function partsOf(words: readonly string[]): string[][] {
+  const parts: string[][] = [];
+  for (let at = 0; at < words.length; at++) {
+    const word = words[at]!;
+    const attached = /^(--[\w-]+)=(.*)|^(-[cerE])(.+)/.exec(word);
+    if (attached) parts.push(attached.slice(1).filter((part) => part !== undefined));
+    else parts.push(TAKES_VALUE.test(word) ? words.slice(at, ++at + 1) : [word]);
+  }
+  return parts;
+}
+
+/** Where the program begins in a `uv run` or a `poetry run`. A variable before it stands for options. */
+function startOfProgram(words: readonly string[]): number {
+  const start = words.findIndex((word, index) =>
+    index > 1 && !/^[-$]/.test(word) && !TAKES_VALUE.test(words[index - 1]!)
+  );
+  return start < 0 ? words.length : start;
+}
+
+/** Removes a leading `uv run`, `poetry run`, `coverage run -m` or `python -m`. */
+export function withoutRunner(words: readonly string[]): readonly string[] {
+  if (/^python[\d.]*$/.test(words[0] ?? "")) {
+    return withoutRunner(words.slice(words[1] === "-m" ? 2 : 1));
+  }
+  if (words[0] === "coverage" && words[1] === "run" && words.includes("-m")) {
+    return words.slice(words.indexOf("-m") + 1);
+  }
+  if (!/^(uv|poetry)$/.test(words[0] ?? "") || words[1] !== "run") return words;
+  return withoutRunner(words.slice(startOfProgram(words)));
+}
+
+/** The words with which pytest is called. Only as a module does it import from the current folder. */
+export const pytestIn = (words: readonly string[]): string =>
+  words.slice(0, words.indexOf("pytest")).includes("-m") ? "python -m pytest" : "pytest";
+
+export function isTestCall(words: readonly string[]): boolean {
+  const [tool = "", task] = withoutRunner(words);
+  return tool === "pytest" || /(^|\/)manage\.py$/.test(tool) && task === "test";
+}
+
+/** Null for a command that installs nothing but an installer. */
+export function installOf(files: Project, words: readonly string[]): CiInstall | null {
+  const command = withoutRunner(words);
+  const start = /^((uv )?pip3? install|uv sync|poetry (install|sync))( |$)/.exec(command.join(" "));
+  if (start === null) return null;
+  const installer = start[1]!.includes("pip") ? "pip" : command[0] as Installer;
+  const parts = partsOf(command.slice(start[1]!.split(" ").length))
+    .filter(([first = ""]) => !INSTALLERS.test(first));
+  const install = readParts(files, installer, words, parts);
+  return installer === "pip" && install.parts.length + install.dropped.length === 0
+    ? null
+    : install;
+}
+
+function readParts(
+  { has }: Project,
+  installer: Installer,
+  words: readonly string[],
+  all: readonly string[][],
+): CiInstall {
+  function isCarried([first = "", value = ""]: readonly string[]): boolean {
+    if (/[$`*]/.test(first + value)) return false;
+    if (first.startsWith("-") && !CARRIED[installer].test(first)) return false;
+    // An earlier step may have made the file.
+    const path = (value || first).replace(/\[.*/, "");
+    return !/^[\w.-]*\/|\.(txt|whl)$/.test(path) || has(path);
+  }
+  const parts = all.filter(([first = ""]) => !IMMATERIAL.test(first));
+  return {
+    installer,
+    line: words.join(" "),
+    parts: parts.filter(isCarried),
+    dropped: parts.filter((part) => !isCarried(part)).flat(),
+  };
+}
+
+/** Whether a call of pip installs the project or its lists, and not only tools. */
+export const namesProject = ({ installer, parts }: CiInstall): boolean =>
+  installer === "pip" &&
+  parts.some(([first = ""]) => /^(-[re]|--(requirement|editable|group))$|^\./.test(first));
+
+/** The jobs that run the tests. The first is the one to follow: it names the fewest tests, and installs the most. */
+export function ciTests(files: Project, jobs: readonly (readonly ShellCommand[])[]): CiTests[] {
+  const tests = jobs.flatMap((commands): CiTests[] => {
+    const last = commands.findLastIndex(({ words }) => isTestCall(words));
+    const call = commands.find(({ words }) => isTestCall(words))?.words;
+    if (call === undefined) return [];
+    const installs = commands.slice(0, last).filter(({ folder }) => folder === "")
+      .flatMap(({ words }) => installOf(files, words) ?? []);
+    // `uv run` installs too.
+    if (call[0] === "uv" && !call.includes("--no-sync")) {
+      installs.push(readParts(files, "uv", call, partsOf(call.slice(2, startOfProgram(call)))));
+    }
+    return [{ installs, call }];
+  });
+  const narrowness = ({ call }: CiTests): number =>
+    Math.max(
+      0,
+      ...withoutRunner(call).filter(files.has).map((path) => path.split(/\/\w/).length - 1),
+    );
+  const breadth = ({ installs }: CiTests): number => {
+    const text = installs.flatMap(({ parts }) => parts.flat()).join(" ");
+    return text.includes("--all-extras") ? Infinity : text.match(CHOOSES_LIST)?.length ?? 0;
+  };
+  const losses = ({ installs }: CiTests): number =>
+    installs.filter(({ dropped }) => dropped.length > 0).length;
+  return tests.sort((a, b) =>
+    narrowness(a) - narrowness(b) || breadth(b) - breadth(a) || losses(a) - losses(b)
+  );
+}
