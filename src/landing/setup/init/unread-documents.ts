@@ -10,11 +10,7 @@ import { inputsOfSetup } from "../../settings/runtime-files.ts";
 /** A whole folder would cover later code, and `*.md` later prompts and fixtures. */
 const PLACES = ["/*", "/docs/**/*", "/doc/**/*", "/.changeset/*"];
 
-/**
- * The patterns that match only documents which no check has read.
- * @param paths the files of the commit
- * @param reads of every command of a trial that passed
- */
+/** The patterns that match only unread documents among `paths`. `reads` must cover a whole trial that passed. */
 export function suggestUnchecked(
   config: BranchConfig,
   paths: readonly string[],
@@ -25,13 +21,12 @@ export function suggestUnchecked(
   if (!isEnabled(config, "plainSettings")) return [];
   const affected = reads.filter(({ position }) => checks[position]!.paths === null);
   if (affected.length === 0 || affected.some(({ usedGit }) => usedGit)) return [];
-  const unread = affected.map((one) => new Set(one.unread));
+  const isUnread = (path: string): boolean => affected.every(({ unread }) => unread.has(path));
   return PLACES.flatMap((place) =>
     DOCUMENT_ENDINGS.flatMap((ending) => {
       const matches = pathMatcher([place + ending]);
       const covered = paths.filter((path) => path.includes(ending) && matches(path));
-      const isUnread = covered.every((path) => unread.every((one) => one.has(path)));
-      return covered.length > 0 && isUnread ? [place + ending] : [];
+      return covered.length > 0 && covered.every(isUnread) ? [place + ending] : [];
     })
   );
 }
@@ -44,7 +39,7 @@ export function warningsOfReads(config: BranchConfig, reads: readonly Reads[]): 
   return reads.flatMap(({ position, command, read, usedGit }) => {
     const paths = checks[position]!.paths!;
     const runsFor = pathMatcher(paths);
-    const missed = read.filter((path) => isUnchecked(path) && !runsFor(path) && !isInput(path));
+    const missed = [...read].filter((one) => isUnchecked(one) && !runsFor(one) && !isInput(one));
     if (usedGit || missed.length === 0) return [];
     const remedy = String(paths) === String(allExcept(unchecked))
       ? 'Narrow "unchecked", or give that check "paths": ["**"].'
