@@ -119,9 +119,19 @@ test("the host's merge of the branch needs an answer only if it has a change of 
 test("a colleague's commit that was only read is no unfinished work, and its local branch stays", () =>
   withWorld(async ({ ada, ben, files }) => {
     await ada(PROPOSE);
-    await ben("git fetch origin pull/1/head:pr; git switch pr; agentq wait");
+    const text = await ben("git fetch origin pull/1/head:pr; git switch pr; agentq wait");
+    assert.match(text, /warning: no task includes the fetched commit \w+ "Proposal"/);
     assert.doesNotMatch(await ben("agentq start"), /draft/);
     await ben("git cat-file -e pr:proposal; save Own own; agentq submit; agentq wait");
+    assert.deepEqual(files(), ["own"]);
+  }));
+
+test("a repair that interrupts the reading of a colleague's commit does not land it", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada(PROPOSE);
+    await ben("echo broken >> main.c; save Own own; agentq submit", 1);
+    await ben("git fetch origin pull/1/head; git checkout FETCH_HEAD; agentq reopen 0");
+    await ben("git checkout origin/main main.c; agentq submit; agentq wait");
     assert.deepEqual(files(), ["own"]);
   }));
 

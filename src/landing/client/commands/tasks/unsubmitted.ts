@@ -161,7 +161,9 @@ const commitsIn = (context: Context, { position: { head, branch } }: Draft): Oid
 function commitsOutsideTasks(context: Context, head: Oid, tip: Oid | null): Oid[] {
   const [clone, tasks] = [context.repository(), tasksOf(context).list()];
   const commits = outsideTasks(clone, unlandedCommits(clone, tasks, head, tip), tasks);
-  return commits.length === 0 || isOnlyRead(clone, context.remote, head, commits) ? [] : commits;
+  if (commits.length === 0 || !isOnlyRead(clone, context.remote, head, commits)) return commits;
+  context.progress.warn(`no task includes the fetched ${describeCommit(clone, commits.at(-1)!)}.`);
+  return [];
 }
 
 /** The clone may not know that its commits have landed, as through a pull request or on another branch. */
