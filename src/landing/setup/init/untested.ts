@@ -74,7 +74,8 @@ function weakness(
   const tests = folder
     ? `the ${ecosystem} tests in ${folder}/`
     : `the project's ${ecosystem} tests`;
-  const run = inFolder(folder, [install?.run, activate, test].filter(Boolean).join(" && "));
+  const steps = [isPartial ? undefined : install?.run, activate, test];
+  const run = inFolder(folder, steps.filter(Boolean).join(" && "));
   return {
     problem: `no check seems to run ${isPartial ? "all of " : ""}${tests}`,
     remedy: typeof test === "string"

@@ -18,10 +18,19 @@ export interface CiTests {
   readonly installs: readonly CiInstall[];
   /** The call of pytest or Django. */
   readonly call: readonly string[];
+  /** How far below the top folder the tests are that it names. */
+  readonly depth: number;
 }
 
-const TAKES_VALUE =
-  /^(-[cefiprCEP]|--((no-|only-)?(group|extra)|extras|with(out|-\w+)?|only|(\w+-)?package|project|python|resolution|requirement|constraint|editable|find-links|[\w-]*index-url|(no|only)-binary|upgrade-strategy|env-file))$/;
+const TAKES_VALUE = new RegExp(`^(${
+  [
+    "-[cefiprtCEP]",
+    "--(no-|only-)?(group|extra|binary)",
+    "--(extras|with(out|-\\w+)?|only|project|python|requirement|constraint|editable|target|prefix|src)",
+    "--(index|resolution|prerelease|exclude-newer|timeout|retries|proxy|cert|log|cache-dir)",
+    "--([\\w-]+-)?(package|index-url|strategy|links|file|host|settings?|bar|feature|action|mode|backend)",
+  ].join("|")
+})$`);
 /** The options that choose what is installed. */
 const CARRIED: Readonly<Record<Installer, RegExp>> = {
   uv:
@@ -40,10 +49,10 @@ const INSTALLERS = /^(pip|uv|poetry)(?![\w-])/;
 function partsOf(words: readonly string[]): string[][] {
   const parts: string[][] = [];
   for (let at = 0; at < words.length; at++) {
-    const word = words[at]!;
+    const word = words[at]!.replace(/^-[qvU]+(?=[er]$)/, "-");
     const attached = /^(--[\w-]+)=(.*)|^(-[cerE])(.+)/.exec(word);
     if (attached) parts.push(attached.slice(1).filter((part) => part !== undefined));
-    else parts.push(TAKES_VALUE.test(word) ? words.slice(at, ++at + 1) : [word]);
+    else parts.push(TAKES_VALUE.test(word) ? [word, words[++at] ?? ""] : [word]);
   }
   return parts;
 }
@@ -70,7 +79,7 @@ export function withoutRunner(words: readonly string[]): readonly string[] {
 
 /** The words with which pytest is called. Only as a module does it import from the current folder. */
 export const pytestIn = (words: readonly string[]): string =>
-  words.slice(0, words.indexOf("pytest")).includes("-m") ? "python -m pytest" : "pytest";
+  words.at(-withoutRunner(words).length - 1) === "-m" ? "python -m pytest" : "pytest";
 
 export function isTestCall(words: readonly string[]): boolean {
   const [tool = "", task] = withoutRunner(words);
@@ -98,7 +107,7 @@ function readParts(
   all: readonly string[][],
 ): CiInstall {
   function isCarried([first = "", value = ""]: readonly string[]): boolean {
-    if (/[$`*]/.test(first + value)) return false;
+    if (/[$`*]|\.toml$/.test(first + value)) return false;
     if (first.startsWith("-") && !CARRIED[installer].test(first)) return false;
     // An earlier step may have made the file.
     const path = (value || first).replace(/\[.*/, "");
@@ -130,13 +139,10 @@ export function ciTests(files: Project, jobs: readonly (readonly ShellCommand[])
     if (call[0] === "uv" && !call.includes("--no-sync")) {
       installs.push(readParts(files, "uv", call, partsOf(call.slice(2, startOfProgram(call)))));
     }
-    return [{ installs, call }];
+    const depths = withoutRunner(call).map((word) => word.replace(/::.*/, "")).filter(files.has)
+      .map((path) => path.split(/\w\/\w/).length - 1);
+    return [{ installs, call, depth: Math.max(0, ...depths) }];
   });
-  const narrowness = ({ call }: CiTests): number =>
-    Math.max(
-      0,
-      ...withoutRunner(call).filter(files.has).map((path) => path.split(/\/\w/).length - 1),
-    );
   const breadth = ({ installs }: CiTests): number => {
     const text = installs.flatMap(({ parts }) => parts.flat()).join(" ");
     return text.includes("--all-extras") ? Infinity : text.match(CHOOSES_LIST)?.length ?? 0;
@@ -144,6 +150,6 @@ export function ciTests(files: Project, jobs: readonly (readonly ShellCommand[])
   const losses = ({ installs }: CiTests): number =>
     installs.filter(({ dropped }) => dropped.length > 0).length;
   return tests.sort((a, b) =>
-    narrowness(a) - narrowness(b) || breadth(b) - breadth(a) || losses(a) - losses(b)
+    a.depth - b.depth || breadth(b) - breadth(a) || losses(a) - losses(b)
   );
 }

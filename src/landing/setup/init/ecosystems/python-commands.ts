@@ -18,7 +18,7 @@ import { mentions, readPyproject } from "./python-manifest.ts";
 
 export const LINTERS = /^(ruff|mypy|(based)?pyright|ty|flake8|pylint|black|isort)$/;
 /** uvx needs the index for a tool, unless that is installed. */
-const TOOL_FOLDER = "UV_TOOL_DIR=.venv/tools";
+export const TOOL_FOLDER = 'UV_TOOL_DIR="$PWD"/.venv/tools';
 
 export interface PythonProject {
   readonly files: Project;
@@ -74,7 +74,7 @@ export function recognize(project: PythonProject, words: readonly string[]): Rec
     : rest.includes("--fix");
   if (rewrites) return { purpose: "lint", run: REWRITES };
   let prefix: string | null = runner;
-  if (isFetched) prefix = `${TOOL_FOLDER} uvx `;
+  if (isFetched) prefix = "uvx ";
   else if (!mentions(declared, tool)) prefix = runner ? runnerWith(files, runner, tool) : null;
   if (prefix === null) {
     return {
@@ -135,12 +135,14 @@ function recognizeTests(
   );
   const isSelected = (file: string) =>
     paths.some((path) => pathWithin(posix.join(path, ".").replace(/^\.$/, ""), file) !== null);
+  const keywords = flagsWithValues(own, ["-k"]);
   const marker = flagsWithValues(own, ["-m", "--tag"]).join(" ");
   return {
     purpose: "test",
     run: systemTestsIn([...paths, marker.includes("not ") ? "" : marker].join(" ")) ??
       `${test} ${commandLine(own)}`.trim(),
-    suite: [...isDjango ? own : paths, marker, ...flagsWithValues(own, ["-k"])].join(" "),
-    isPartial: paths.length > 0 && !testFiles.every(isSelected),
+    suite: [...isDjango ? own : paths, marker, ...keywords].join(" "),
+    isPartial: paths.length > 0 && !testFiles.every(isSelected) ||
+      keywords.length > 0 && !keywords.join().includes("not "),
   };
 }

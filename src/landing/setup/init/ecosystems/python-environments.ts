@@ -48,14 +48,32 @@ export function environmentOf(files: Project, wanted: Wanted): Environment {
   const installer = installerOf(files, wanted);
   const make = { uv, poetry, pip }[installer];
   const followed = wanted.ci?.installs.filter((one) => one.installer === installer) ?? [];
-  const [framework = "", ...linters] = wanted.tools;
+  const [framework = ""] = wanted.tools;
   const usual = make(files, framework, followed, true);
-  if (!followed.some((one) => installer !== "pip" || namesProject(one))) return usual;
+  if (!tellsAll(wanted, installer, followed)) return usual;
   const exact = make(files, framework, followed, false);
   // The CI's linters share the environment of the tests. uv adds what each of them needs by itself.
-  const lacksLinter = installer !== "uv" &&
-    linters.some((tool) => mentions(usual.declared, tool) && !mentions(exact.declared, tool));
-  return lacksLinter ? usual : exact;
+  const lacksTool = (installer === "uv" ? [framework] : wanted.tools).some((tool) =>
+    mentions(usual.declared, tool) && !mentions(exact.declared, tool)
+  );
+  return lacksTool ? usual : exact;
+}
+
+/** Whether these installs of the CI are all that the suite needs. */
+function tellsAll(
+  { ci, ciCommands }: Wanted,
+  installer: Installer,
+  followed: readonly CiInstall[],
+): boolean {
+  if (ci === undefined) return false;
+  const suiteIsElsewhere = ci.depth > 0 &&
+    ciCommands.some((line) => /\b([tn]ox|hatch)\b/.test(line));
+  if (suiteIsElsewhere || followed.some(({ dropped }) => dropped.join().includes("$"))) {
+    return false;
+  }
+  return installer === "pip"
+    ? followed.some(namesProject)
+    : followed.length > 0 && !ci.installs.some(namesProject);
 }
 
 function installerOf(files: Project, { ci, ciCommands }: Wanted): Installer {
@@ -222,8 +240,8 @@ function pip(
 ): Environment {
   const calls = [
     ...addsUsual ? [[framework, ...usualPackages(files)]] : [],
-    ...followed.map(({ parts }) => parts.flat())
-      .filter((words) => words.some((word) => !word.startsWith("-"))),
+    ...followed.filter((one) => namesProject(one) || one.parts.some(([first]) => first![0] !== "-"))
+      .map(({ parts }) => parts.flat()),
   ];
   const words = calls.flat();
   const read = filesReadFrom(files, words.map((word) => word.replace(/\[.*/, "")));
@@ -243,10 +261,12 @@ function pip(
     // The lists may name the index that has the backends.
     build: buildWithPip(`{ ${installs.join(" && ")}; }`.replaceAll(" --log .venv/pip.log", "")),
     inputs: [
-      "*requirements*.txt",
+      "**/*requirements*.txt",
       "**/requirements/**/*.txt",
       "constraints*.txt",
-      ...read.map((path) => `/${path}`),
+      ...read.filter((path) => !/^(?!\.\.).*requirements.*\.txt$/.test(path)).map((path) =>
+        `/${path}`
+      ),
     ],
     declared,
     isInstalled: words.some((word) => PROJECT.test(word)) || /^(-e +)?\.(\[|\s*$)/m.test(listed),

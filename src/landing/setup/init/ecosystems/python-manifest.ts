@@ -57,6 +57,9 @@ export function usualLists(files: Project): { extras: string[]; groups: string[]
 /** A list of requirements, or the relative path of a package. */
 const REFERENCE = /[\w./-]+\.(txt|in|pip)\b|(?<![\w./])\.\.?\/[\w./-]+|(?<=^-e +)[\w./-]+/gm;
 
+const DOCUMENT =
+  /(^|\/)(readme|licen[cs]e|copying|notice|authors|change|history|news|version)[^/]*$/i;
+
 /** The files that an install reads: those in `paths`, the lists that they name, and the manifests of the packages that they name. */
 export function filesReadFrom(files: Project, paths: readonly string[]): string[] {
   const at = (path: string): string[] =>
@@ -68,7 +71,7 @@ export function filesReadFrom(files: Project, paths: readonly string[]): string[
       // pip finds an included list beside its file, but a package from the current folder.
       const named = [...at(posix.join(posix.dirname(path), name)), ...at(name)];
       named.filter((one) => /\.(txt|in|pip|toml|cfg)$|(^|\/)setup\.py$/.test(one))
-        .forEach((one) => found.add(one));
+        .filter((one) => !DOCUMENT.test(one)).forEach((one) => found.add(one));
     }
   }
   return [...found];

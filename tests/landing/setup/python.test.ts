@@ -1,0 +1,125 @@
+/** What `init` takes from the CI of a Python project, and which files make it install again. */
+import assert from "node:assert/strict";
+import { test } from "node:test";
+import { readCi } from "../../../src/landing/setup/init/ci/steps.ts";
+import { planChecks } from "../../../src/landing/setup/init/plan.ts";
+import { whatStaysCold } from "../../../src/landing/setup/init/still-cold.ts";
+import { untested } from "../../../src/landing/setup/init/untested.ts";
+import { pathMatcher } from "../../../src/landing/settings/path-patterns.ts";
+import { asConfig, projectOf } from "./project.ts";
+import { UV_OWN } from "./python-builds.ts";
+
+const LISTS = `[project]
+name = "shop"
+[project.optional-dependencies]
+test = ["pytest"]
+csv = ["fastcsv"]
+[dependency-groups]
+dev = ["pytest"]
+style = ["ruff"]
+`;
+const PIP = { "pyproject.toml": LISTS, "tests/test_a.py": "", "tests/test_b.py": "" };
+const UV = { ...PIP, "uv.lock": "" };
+
+async function plan(files: Record<string, string>, ...jobs: string[][]) {
+  const steps = jobs.map((job) => ({ steps: job.map((run) => ({ run })) }));
+  const workflow = JSON.stringify({ on: "pull_request", jobs: { ...steps } });
+  const project = projectOf({ ...files, ".github/workflows/ci.yml": workflow });
+  const planned = planChecks(project, await readCi(project));
+  const { setup, verify } = planned.settings;
+  const checks = verify.map(({ run }) => run);
+  const calls = setup!.run.replaceAll(UV_OWN, "").replace(/ \$own| --use-pep517 --log \S+/g, "")
+    .match(/(uv (sync|pip|tool)|pip install -q|poetry install)[^&]*/g)!;
+  return {
+    installs: calls.filter((call) => !call.includes("own.txt")).map((call) => call.trim()),
+    isInput: pathMatcher(setup!.inputs),
+    checks,
+    tests: checks.at(-1)!.replace(". .venv/bin/activate && ", ""),
+    reasons: planned.leftOut(checks).map(({ reason }) => reason),
+    warnings: untested(project, checks),
+    cold: whatStaysCold(asConfig(planned.settings), false),
+  };
+}
+
+test("the setup installs what the CI's test job does", async () => {
+  const lists = { ...PIP, "requirements/local.txt": "pytest", "requirements-dev.txt": "other" };
+  // deno-fmt-ignore
+  for (const [files, steps, ...installs] of [
+    [UV, ["uv sync", "uv run pytest"], "uv sync --locked"],
+    [UV, ["uv sync --extra=csv", "uv run --all-extras pytest"], "uv sync --locked --all-extras"],
+    [UV, ["uv sync --no-dev --extra csv", "uv run pytest"], "uv sync --locked --extra csv"],
+    [UV, ["uv sync --no-editable", "uv run --no-sync pytest"], "uv sync --locked --no-editable"],
+    [UV, ["uv run --with six pytest"], "uv sync --locked", "uv pip install -q -p .venv six"],
+    [UV, ["uv sync ${{ matrix.extras }}", "uv run pytest"], "uv sync --locked --extra test"],
+    [{ ...UV, Makefile: "deps:\n\tuv sync --extra csv" }, ["make deps", "pytest"], "uv sync --locked --extra csv"],
+    [PIP, ["uv sync --extra csv", "uv run pytest"], "uv sync --extra csv"],
+    [{ ...PIP, "poetry.lock": "" }, ["poetry install -n --with qa -E csv", "poetry run pytest"], "poetry install --with qa -E csv"],
+    [PIP, ["pip install -U pip", "pip install --timeout 60 .[test]", "pytest"], "pip install -q '.[test]'"],
+    [lists, ["pip install -c requirements-dev.txt pip", "pip install -Ur requirements/local.txt", "pytest"],
+      "pip install -q -r requirements/local.txt"],
+    [PIP, ["pip install six", "pytest"], "pip install -q pytest -e '.[test]' --group dev", "pip install -q six"],
+  ] as [Record<string, string>, string[], ...string[]][]) {
+    const planned = await plan(files, steps);
+    assert.deepEqual(planned.installs.filter((call) => !call.includes("pip>=")), installs);
+    assert.deepEqual(planned.cold, []);
+  }
+});
+
+test("an install that is not carried over is left out by name", async () => {
+  const lowest = ["uv sync --resolution lowest", "uv run pytest"];
+  const planned = await plan(UV, lowest, ["uv sync --extra csv", "uv run pytest"]);
+  assert.deepEqual(planned.installs, ["uv sync --locked --extra csv"]);
+  assert.deepEqual(planned.reasons, ["the setup installs without --resolution lowest"]);
+  const hidden = await plan(UV, ["uv sync --all-extras", "./unknown"]);
+  assert.ok(hidden.reasons.includes("the setup installs without --all-extras"));
+});
+
+test("the tools of the linters are fetched ahead of time", async () => {
+  const planned = await plan(UV, ["uvx mypy .", "uv run --group style ruff check"], [
+    "uv run pytest",
+  ]);
+  assert.deepEqual(planned.installs, [
+    "uv sync --locked --group style",
+    "uv sync --locked",
+    "uv tool install -q -U mypy",
+  ]);
+  assert.match(planned.checks[1]!, /^export UV_TOOL_DIR=\S+ && uvx mypy/);
+});
+
+test("pytest keeps the CI's form, unless the tests cannot be imported in that form", async () => {
+  const importsTop = { ...UV, "shop.py": "", "tests/test_a.py": "import shop" };
+  for (
+    const [files, step, form] of [
+      [UV, "uv run pytest", "pytest"],
+      [UV, "python -m uv run pytest", "pytest"],
+      [UV, "uv run --with pytest python -m pytest", "python -m pytest"],
+      [UV, "uv run coverage run -m pytest", "python -m pytest"],
+      [importsTop, "uv run pytest", "python -m pytest"],
+    ] as const
+  ) assert.equal((await plan(files, [step])).tests.replace(/^uv run( --\S+| test)* /, ""), form);
+});
+
+test("a few named tests do not stand for the suite", async () => {
+  const some = await plan(PIP, ["pytest tests/test_a.py"]);
+  assert.equal(some.tests, "pytest tests/test_a.py");
+  assert.match(some.warnings[0]!.problem, /all of the project's Python tests/);
+  assert.doesNotMatch(some.warnings[0]!.remedy!, /install/);
+  assert.deepEqual((await plan(PIP, ["pytest tests"])).warnings, []);
+  const withTox = await plan(UV, ["uv run tox"], ["uv run pytest tests/test_a.py"]);
+  assert.match(withTox.tests, /&& uv run --locked --extra test pytest$/);
+});
+
+test("the inputs are the files that list dependencies", async () => {
+  const { isInput } = await plan({
+    "api/test_a.py": "",
+    "api/requirements.txt": "-r deps/base.in\n-e ../lib",
+    "api/deps/base.in": "six",
+    "api/shop/setup.py": "def setup(app): pass",
+    "lib/setup.py": "import setuptools\nopen('needs.txt'), open('CHANGES.txt')",
+    "lib/needs.txt": "six",
+    "lib/CHANGES.txt": "None yet.",
+  });
+  const inputs = ["api/requirements.txt", "api/deps/base.in", "lib/setup.py", "lib/needs.txt"];
+  const others = ["api/docs/requirements.md", "api/shop/setup.py", "lib/CHANGES.txt"];
+  assert.deepEqual([...inputs, ...others].filter((path) => isInput(path)), inputs);
+});
