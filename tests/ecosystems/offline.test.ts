@@ -42,7 +42,9 @@ function offlineStory(name: string, example): void {
     const served = tempDir();
     const registry = await serve(served);
     try {
-      const { files, path = [], env, publish, prepare = ":", breaks } = example(registry.url);
+      const { files, path = [], env, publish, prepare = ":", breaks, note = /^$/ } = example(
+        registry.url,
+      );
       const PATH = [...path, dirname(findPrograms("node").node), systemWithoutGit()]
         .filter((folder) => !fs.existsSync(join(folder, "git"))).join(":");
       const origin = makeOrigin({ files });
@@ -64,7 +66,8 @@ function offlineStory(name: string, example): void {
 
       const container = machine();
       const { outcome, isReady, notes, warnings } = await runJson(container, ["warm"]);
-      assert.deepEqual([outcome, isReady, notes, warnings], ["installed", true, undefined, []]);
+      assert.deepEqual([outcome, isReady, warnings], ["installed", true, []]);
+      assert.match(notes?.join() ?? "", note);
       registry.close();
       for (const message of ["Add a note", "Change the note"]) {
         write(container.dir, "NOTES.md", message);
@@ -105,6 +108,7 @@ for (
           sed s/SUM/$(sha1sum helper.tgz | cut -c-40)/ >helper`,
       prepare: `${manager} install${manager === "npm" ? " --no-audit" : ""}`,
       breaks: "sed -i s/2/3/ source.js",
+      note: manager === "npm" ? undefined : /^Every run installs again/,
       files: {
         "package.json": JSON.stringify({
           name: "a",
