@@ -149,20 +149,21 @@ scenario(
   "AGENTQ_CONCURRENCY limits a night's agents, including the one that repairs",
   () =>
     withWorld(async ({ ada, server, files }) => {
-      // The repair is due while the second job runs, and the last job cannot start without it.
+      // A repair is due while b runs, and c cannot start without one.
       const agent = `#!/bin/sh
-        mkdir ~/busy || touch ~/overlap
         case $AGENTQ_KEY in
-          a) if test -e a.c; then sleep 2; echo 'extern int a;'; else echo broken; fi > ~/a.c; mv ~/a.c . ;;
-          b) until agentq status --key a | grep -q failed; do sleep 1; done; sleep 3; touch b ;;
+          a) test -e a.c && echo 'extern int a;' > a.c || echo broken > a.c ;;
+          b) sleep 4; touch b ;;
           c) touch c ;;
-        esac
-        rmdir ~/busy`;
+        esac`;
+      const container = `#!/bin/sh
+        mkdir ~/busy || touch ~/overlap
+        "$1"; status=$?; rmdir ~/busy; exit $status`;
       const text = await ada(
-        `${setUp(server, agent, "")}; agentq queue create night
+        `${setUp(server, agent, container)}; agentq queue create night
         agentq queue enqueue night A --id a; agentq queue enqueue night B --id b
         agentq queue enqueue night 'C\nAfter: a' --id c
-        AGENTQ_CONCURRENCY=1 NIGHT_POLL_SECONDS=2 CONTAINER=env ${NIGHT} 2>&1`,
+        AGENTQ_CONCURRENCY=1 NIGHT_POLL_SECONDS=2 ${NIGHT} 2>&1`,
       );
       assert.match(text, /\n3 of 3 jobs landed\n$/);
       assert.deepEqual(files(), ["a.c", "b", "c"]);
