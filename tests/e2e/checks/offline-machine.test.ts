@@ -66,14 +66,8 @@ scenario("a change of the lock file copies only what warm installed, or is tiny"
 scenario("an installation that 0.15 warmed gets a spare, also after other runs", async () => {
   const { project, container } = await offlineContainer();
   const state = container.env.AGENTQ_STATE;
-  const unmarked = [state, container.dir].flatMap((top) =>
-    fs.readdirSync(top, { recursive: true }).map((path) => join(top, path))
-  ).filter((path) => /(agentq-setup|verify[^/]*\.json)$/.test(path)).filter((path) => {
-    const text = fs.readFileSync(path, "utf8");
-    fs.writeFileSync(path, text.replace(/,\\?"isWarmed\\?":true/, ""));
-    return text.includes("isWarmed");
-  });
-  assert.ok(unmarked.length > 0);
+  const mark = fs.readdirSync(state, { recursive: true }).find((path) => path.endsWith(".warmed"));
+  fs.rmSync(join(state, mark));
   assert.equal((await project.submit(container)).status, 0);
   agentCommit(container, { [LOCK]: "2" });
   await runJson(container, ["try"], 1);

@@ -2,6 +2,7 @@
  * Keeps what `warm` has installed while `setup` installs again, because such a machine may have no registry. Any other
  * installation gets a spare only if it is tiny, since a copy can take much longer than the install.
  *
+ *   <checkout>.warmed             names the conditions of the receipt that `warm` left. 0.15 drops new fields of a receipt.
  *   spare-<checkout>/spare.json   the receipt, and the path of each part
  *   spare-<checkout>/0, 1, …      the parts
  *   spare-<checkout>/.git         makes it a checkout to unused-checkouts.ts, which removes it in the end
@@ -19,11 +20,13 @@ import { openWorkTree, parentOf } from "../../../git/worktree/work-tree.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { cacheRule } from "../../settings/cache.ts";
 import type { LocalFile } from "../checkouts/local-files.ts";
+import { digestOf } from "../checkouts/traits.ts";
 import { removeCheckout, SPARE } from "../checkouts/unused-checkouts.ts";
 import { readCacheState } from "./cache-state.ts";
 import { type Checkout, type FilledCheckout, trackedIn } from "./checkout-state.ts";
+import { quietly } from "./locks.ts";
 import { forgetSetup, madeBy, readReceipt, receiptPath, receiptSchema } from "./setup-receipt.ts";
-import { readJson } from "./state-files.ts";
+import { readJson, readText } from "./state-files.ts";
 import type { Check } from "./types.ts";
 
 const spareSchema = z.object({ receipt: receiptSchema, parts: z.array(z.string()) });
@@ -43,6 +46,11 @@ export const isWithin = (paths: readonly string[], path: string): boolean =>
   paths.some((one) => path === one || path.startsWith(`${one}/`));
 
 export const dropSpare = (path: string): void => void removeCheckout(spareOf(path));
+
+export function markWarmed({ path, gitDir }: Checkout): void {
+  const receipt = readReceipt(gitDir);
+  if (receipt) quietly(() => fs.writeFileSync(`${path}.warmed`, digestOf(receipt.conditions)));
+}
 
 /** What the last setup has made. Empty if that need not be set aside. */
 export function installedPaths({ path, gitDir }: Checkout): string[] {
@@ -122,13 +130,14 @@ async function save(
   const spare = spareOf(path);
   dropSpare(path);
   // Before 0.16, only the state of the caches records a warm-up.
-  const isWarmed = receipt.isWarmed || readCacheState(gitDir) === "warmed";
+  const isWarmed = readText(`${path}.warmed`) === digestOf(receipt.conditions) ||
+    readCacheState(gitDir) === "warmed";
   try {
     if (!isWarmed && !isTiny(path, parts)) return;
     fs.mkdirSync(spare);
     fs.writeFileSync(join(spare, ".git"), "");
     for (const [i, part] of parts.entries()) await transfer(below(path, part), below(spare, i));
-    const saved = { receipt: { ...receipt, outputs, untouched: [], isWarmed }, parts };
+    const saved = { receipt: { ...receipt, outputs, untouched: [] }, parts };
     fs.writeFileSync(join(spare, "spare.json"), JSON.stringify(saved));
   } catch (error) {
     if (errnoOf(error) === null) throw error;
