@@ -94,8 +94,10 @@ async function findDefault(
     refs: new Map([...first.refs].filter(([name]) => asked.some((one) => name.startsWith(one)))),
   };
 
-  // A call for another branch needs the answer only for the wording of its hints.
-  const isNeeded = context.branch === null || context.branch === head;
+  // A call for another branch needs the answer only for its hints, unless it could land there without settings.
+  const isNeeded = context.branch === null || context.branch === head ||
+    context.needsTip !== undefined && seen.worktree === null;
+  const target = context.branch ?? seen.named ?? head;
   /** Reads a branch's settings. Unless they must be current, it prefers an older copy to a request. */
   async function read(name: string, mustBeCurrent: boolean): Promise<Copy> {
     const tip = tips.get(HEADS + name);
@@ -104,13 +106,13 @@ async function findDefault(
     let setting = tip && saved?.tip === tip ? saved.setting : settingAtHand(context, origin, tip);
     const older = seen.settingOf(name);
     if (tip && setting === undefined && (mustBeCurrent || older === undefined && isNeeded)) {
-      setting = await fetchSetting(context, origin, tip, name === (seen.named ?? head), signal);
+      setting = await fetchSetting(context, origin, tip, name === target, signal);
     }
     return setting === undefined ? { setting: older ?? null } : { setting, tip };
   }
 
-  let trusts: Search["trusts"] = context.needsTip === undefined ? "plausible" : "none";
-  if (context.branch !== null) trusts = "all";
+  let trusts: Search["trusts"] = context.branch === null ? "plausible" : "all";
+  if (isNeeded && context.needsTip !== undefined) trusts = "none";
   let candidates: string[] | undefined = isNeeded ? undefined : seen.branches;
   const copies = new Map<string, Copy>();
   for (;;) {

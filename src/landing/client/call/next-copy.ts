@@ -29,9 +29,13 @@ export type SearchStep =
 
 export function nextCopy({ copies, trusts, ...facts }: Search): SearchStep {
   const settings = new Map([...copies].map(([name, { setting }]) => [name, setting]));
-  const found = decideDefaultBranch({ ...facts, settings });
-  if ("unread" in found) return { read: found.unread, mustBeCurrent: false };
-  if ("unlisted" in found) return found;
+  const answer = decideDefaultBranch({ ...facts, settings });
+  if ("unread" in answer) return { read: answer.unread, mustBeCurrent: false };
+  if ("unlisted" in answer) return answer;
+  const withSettings = answer.sources.filter((name) =>
+    settings.get(name) && settings.get(name) !== "missing"
+  );
+  const found = { ...answer, withSettings };
   if (trusts === "all") return { found };
 
   const leadsNowhere = settings.get(found.branch) === null;

@@ -7,6 +7,8 @@ export interface DefaultBranch {
   readonly head: string;
   /** Whose settings name it. Null if it is only the origin's HEAD. */
   readonly namedBy: { readonly branch: string } | "worktree" | null;
+  /** The branches that were asked about it, and have settings. */
+  readonly withSettings?: readonly string[];
 }
 
 /** A client's listings also say what the settings make of the origin's HEAD. */
