@@ -13,40 +13,81 @@ import {
 } from "../../../clone/working-copy/last-seen-default.ts";
 import { lastSeenTip, shortName, trackedBy } from "../../../clone/working-copy/switch/lines.ts";
 import { sortByOrigin } from "../../../integrate/provenance/fetched.ts";
-import { defaultBranchIn } from "../../../queue/chain/default-branch.ts";
+import { type DefaultBranch, defaultBranchIn } from "../../../queue/chain/default-branch.ts";
+import { queuedBranches } from "../../../queue/chain/names.ts";
 import { CONFIG_FILE } from "../../../settings/branch-config.ts";
 import { branchSettingIn } from "../../../settings/named-branch.ts";
-import { parseRequirement } from "../../../settings/read-requirement.ts";
+import { parseRequirement, requirementIn } from "../../../settings/read-requirement.ts";
 import { isEnabled } from "../../../settings/requires.ts";
+import { spellInit } from "../../../settings/rules-advice.ts";
 import { isInside, savedText } from "../../../setup/init/saved-file.ts";
 import type { InitDocument } from "../../../setup/init/schemas.ts";
 import { insertion, treeOf } from "../../../setup/init/upgrade/json-edits.ts";
 import { readFile } from "../../../setup/init/work-tree-project.ts";
+import { onBranch } from "../../call/context.ts";
 import type { Call } from "../../call/options.ts";
+import { printableRemote } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 
 type InitCall = Call<InitDocument>;
 
-/** The value of `branch`. The origin's HEAD needs none, and can then be renamed. */
-export async function branchToWrite(context: InitCall): Promise<string | undefined> {
-  const { branch, namesBranch, remote } = context;
-  if (!namesBranch || branch === null) return undefined;
+/** The value of `branch` for settings that `init` writes without being asked to name one. */
+export const presentBranch = (context: InitCall): string | undefined =>
+  lastNamedBranch(context.repository(), printableRemote(context)) ?? undefined;
+
+/**
+ * The value of `branch` for `init --branch`. A team that is set up keeps its branch, even if these settings are merged
+ * into it. The origin's HEAD needs no name, and can then be renamed.
+ * @param isTracked the worktree's branch has settings already
+ */
+export async function branchToWrite(
+  context: InitCall,
+  branch: string,
+  isTracked: boolean,
+  warnings: string[],
+): Promise<string | undefined> {
   const clone = context.repository();
   // `init` is about to make an origin whose HEAD is that branch.
-  if (clone.config.subsections("remote").length === 0 && remote === "origin") return undefined;
-  return branch === (lastSeenHead(clone, remote) ?? await headOfOrigin(context))
-    ? undefined
-    : branch;
+  if (clone.config.subsections("remote").length === 0 && context.remote === "origin") return;
+  const { usual, queued } = await askOrigin(context);
+  const named = usual.namedBy && usual.namedBy !== "worktree" ? usual.branch : undefined;
+  if (branch === (named ?? usual.head)) return named;
+  const level = requirementIn(clone.workTree!);
+  if (!named && level && !isEnabled(level, "namedBranch")) {
+    const upgrade = spellInit({ upgrade: true });
+    warnings.push(
+      `${CONFIG_FILE} is too old to name a branch. To see how to upgrade it, run ${upgrade}`,
+    );
+    return undefined;
+  }
+  const others = usual.withSettings?.filter((name) => name !== branch) ?? [];
+  if (!named && !others.some((name) => !isTracked || queued.includes(name))) return branch;
+  warnings.push(
+    `The default branch stays ${
+      named ?? usual.head
+    }. To move the whole team, edit "branch" in ${CONFIG_FILE}.`,
+  );
+  return named;
 }
 
-/** `init` also works while the origin is unreachable. */
-async function headOfOrigin(context: InitCall): Promise<string> {
+/** `init` also works while the origin is unreachable, and then goes by what the clone has seen. */
+async function askOrigin(context: InitCall): Promise<{ usual: DefaultBranch; queued: string[] }> {
+  const { namespace, remote, signal } = context;
+  const call = Object.assign(onBranch(context, null), { needsTip: "in-clone" });
   try {
-    const origin = await context.origin();
-    return defaultBranchIn(await origin.refs(["refs/heads/main"], context.signal)).head;
+    const listing = await (await call.origin()).refs([`${namespace}/`], signal);
+    return {
+      usual: defaultBranchIn(listing),
+      queued: queuedBranches(namespace, listing.refs.keys()),
+    };
   } catch (error) {
-    if (!isAgentqError(error) || context.signal.aborted) throw error;
-    return "main";
+    if (!isAgentqError(error) || signal.aborted) throw error;
+    const clone = context.repository();
+    const head = lastSeenHead(clone, remote) ?? "main";
+    const branch = presentBranch(context) ?? head;
+    const withSettings = trackedSetting(clone, remote, branch) ? [branch] : [];
+    const namedBy = branch !== head && withSettings.length > 0 ? { branch } : null;
+    return { usual: { branch, head, namedBy, withSettings }, queued: withSettings };
   }
 }
 
@@ -75,7 +116,7 @@ export function warnIfOverruled(context: InitCall, branch: string, warnings: str
   if (head === null || !trackedSetting(clone, context.remote, head)) return;
   if (lastNamedBranch(clone, context.remote) === branch) return;
   warnings.push(
-    `${head} has its own ${CONFIG_FILE}, which decides. Until this "branch" reaches ${head} too, commands need --branch ${branch}.`,
+    `${head} has its own ${CONFIG_FILE}, which decides. Until this "branch" reaches ${head} too, commands need --branch ${branch}. Once it does, the whole team works on ${branch}.`,
   );
 }
 

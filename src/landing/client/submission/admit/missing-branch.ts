@@ -1,4 +1,4 @@
-/** Settings that name a branch which the origin lacks would stop every agent once they had landed. */
+/** Stops settings that would send every agent to a missing branch, or by omission to the origin's HEAD. */
 import { AgentqError } from "../../../../errors.ts";
 import { mergeBases } from "../../../../git/history/history.ts";
 import type { Oid } from "../../../../git/types.ts";
@@ -16,8 +16,11 @@ export async function objectionToMissingBranch(
 ): Promise<AgentqError | null> {
   const clone = context.repository();
   const branch = settingInClone(clone, candidate)?.branch;
+  const { branch: usual, head, withSettings } = queue.defaultBranch!;
+  const isFirstOnHead = queue.names.branchName === head && !withSettings?.includes(head);
+  if (branch === null && isFirstOnHead && usual !== head) return wouldMoveTeam(usual, head);
   if (!branch || branch === queue.names.branchName) return null;
-  if (branch === queue.defaultBranch?.branch) return null;
+  if (branch === usual) return null;
   const [base = tip] = tip && clone.objects.has(tip)
     ? orElse([], () => mergeBases(clone.objects, tip, candidate))
     : [];
@@ -31,5 +34,19 @@ export async function objectionToMissingBranch(
       hint: `Correct "branch" there, or ask the user to create that branch first.`,
       details: { branch },
     },
+  );
+}
+
+function wouldMoveTeam(usual: string, head: string): AgentqError {
+  const hint = [
+    `Add "branch": ${
+      JSON.stringify(usual)
+    } there, with "requires" 0.15 or newer, and submit again.`,
+    `Only if the user wants the team to move, add "branch": ${JSON.stringify(head)} instead.`,
+  ].join("\n");
+  return new AgentqError(
+    "config-invalid",
+    `nothing was queued: this ${CONFIG_FILE} names no branch, so it would move the team from ${usual} to ${head}`,
+    { hint, details: { branch: head } },
   );
 }

@@ -17,10 +17,10 @@ import type { Admitted } from "../admit/types.ts";
 /** The calls that have printed the hint. */
 const told = new WeakSet<Context>();
 
-/** Prints nothing where `init` cannot run, or has run already. */
+/** Prints nothing where `init` cannot run, or has run already, here or on the branch that the settings name. */
 export async function hintAtOldestRules(context: Context, session: LandingSession): Promise<void> {
   const workTree = context.repositoryOrNull()?.workTree;
-  if (!workTree || told.has(context)) return;
+  if (!workTree || told.has(context) || session.queue.defaultBranch?.namedBy) return;
   const saved = requirementIn(workTree);
   if (saved?.requires || (await requirementOf(context, session)).requires) return;
   told.add(context);
