@@ -73,3 +73,28 @@ test("with older settings nothing is asked, and --merge is refused", () =>
     assert.equal((await ben.json("submit --merge")).error.code, "config-invalid");
     await ben("agentq submit");
   }));
+
+test("on a colleague's branch, one answer lands the agent's change alone", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada("git switch -c login; save Draft draft; git push origin login");
+    await ben("git fetch; git switch login; save Typo typo");
+    const question = await ben("agentq submit --branch main", 1);
+    await ben(/hint: .*?(agentq .*)/.exec(question)[1]);
+    assert.deepEqual(files(), ["typo"]);
+
+    // Commits in the agent's own name may be the first half of its task.
+    await ben(`git switch --detach origin/login; git config user.email ada@example.com
+      save More more`);
+    const { hint, details } = (await ben.json("submit --branch main")).error;
+    assert.match(hint, /^Only if .*--set-aside/m);
+    await ben(details.setAside);
+    assert.deepEqual(files(), ["more", "typo"]);
+  }));
+
+test("the host's clean merge into the agent's own branch draws no question", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada("git switch -c own; save Own own; git push -u origin own");
+    await ben(`save Other other; git push; git fetch; git switch own; git merge main; git push`);
+    await ada("git pull; save More more; agentq submit");
+    assert.deepEqual(files(), ["more", "other", "own"]);
+  }));

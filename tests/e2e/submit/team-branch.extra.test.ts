@@ -171,6 +171,7 @@ test("settings that only dev has do not overrule those of main, and no clone of 
     await ada("git switch --detach origin/dev; git switch -c other; save One one");
     assert.equal((await ada.json("status")).branch, "main");
     await ada("rm -f .git/agentq-worktree; agentq submit", 64);
+    assert.match(await ada("agentq start", 64), /--branch dev or --branch main/);
     assert.deepEqual(filesOf(origin, "main"), []);
   }));
 
@@ -205,4 +206,102 @@ test("with the setting, a command makes no more requests than one that names the
     await requests("", "first");
     const [bare, named] = [await requests("", "bare"), await requests("--branch dev", "named")];
     assert.ok(bare.every((count, i) => count <= named[i]), `${bare} against ${named}`);
+  }));
+
+/** The first command of a stop's hint. */
+const firstHint = (text) => printed(text, "\nhint:");
+
+const RELEASE = "agentq start; agentq submit --branch main --merge --title Release";
+
+test("work that began at the origin's HEAD is led to dev, without the commits of main", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin, titles } = world;
+    await setUp(world);
+    await ada(RELEASE);
+    await ben(`git switch main; git pull; save Bump version
+      for n in $(seq 25); do save "Bump $n" version; done; git push`);
+    const released = titles();
+    for (
+      const [name, how, flags] of [
+        ["one", "git worktree add -b one ~/one origin/HEAD; cd ~/one", ""],
+        ["two", "git worktree add --detach ~/two origin/HEAD; cd ~/two", "--branch dev"],
+        ["three", cloneInto("three", "git clone -q"), ""],
+        ["four", cloneInto("four", "git clone -q --depth 1"), ""],
+      ]
+    ) {
+      const question = await ben(`${how}; echo x > ${name}; agentq submit -m Add ${flags}`, 1);
+      await ben(`cd ~/${name}; ${firstHint(question)}`);
+      assert.ok(filesOf(origin, "dev").includes(name), question);
+    }
+    assert.ok(!filesOf(origin, "dev").includes("version"));
+    assert.deepEqual(titles(), released);
+
+    // Whoever merges main into work for dev means to bring it along.
+    const merged = "agentq start; git fetch; git merge --no-ff origin/main; save More more";
+    await ada(firstHint(await ada(`${merged}; agentq submit`, 1)));
+    git(origin, "merge-base", "--is-ancestor", "main", "dev");
+  }));
+
+test("a release binds no worktree to main, and sync leaves the local main alone", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    await ben(`${cloneInto("full", "git clone -q")}; agentq sync; test -f unreleased`);
+    await ben("cd ~/full; git push origin main; echo x > one; agentq submit -m One");
+    assert.deepEqual(filesOf(origin, "main"), []);
+
+    await ben(`${cloneInto("thin", "git clone -q --depth 1")}; ${RELEASE}`);
+    await ben("cd ~/thin; echo x > two; agentq submit -m Two");
+    await ada("agentq start; git switch --detach; save Bump version");
+    await ada("agentq submit --branch main --merge");
+    await ada("echo x > three; agentq submit -m Three --flatten");
+    assert.deepEqual(filesOf(origin, "main"), ["one", "two", "unreleased", "version"]);
+    assert.ok(filesOf(origin, "dev").includes("three"));
+  }));
+
+test("settings for a hotfix or a release branch keep the team on dev", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    const teamBranch = async () => (await ada.json("status")).branch;
+    await ben("git push origin origin/main:refs/heads/v1; agentq start --branch v1");
+    assert.match(await ben("agentq init --branch v1"), /default branch stays dev/);
+    await ben("agentq submit --branch v1 -m Settings");
+    assert.match(git(origin, "show", "v1:agentq.json"), /"branch": "dev"/);
+
+    const fix = "agentq start --branch main; echo x > fix; agentq submit -m Fix --verify-cmd make";
+    assert.doesNotMatch(await ben(fix), /agentq init/);
+    await ben(`agentq init; cp agentq.json ~/written; sed -i '/"branch"/d' agentq.json`);
+    assert.match(await ben("agentq submit -m Settings", 2), /move the team from dev to main/);
+    await ben("cp ~/written agentq.json; agentq submit -m Name");
+    await ada("git fetch");
+    assert.equal(await teamBranch(), "dev");
+  }));
+
+test("init for a release branch leaves a team on main, and names the upgrade that it needs", () =>
+  withWorld(async ({ ada }) => {
+    await ada("save One one; agentq submit; git switch -c v1; git push -u origin v1");
+    for (const before of ["true", "git rm -q agentq.json; git commit -qm Old"]) {
+      assert.match(await ada(`${before}; agentq init --branch v1`), /default branch stays main/);
+      await ada(`grep -q '"branch"' agentq.json`, 1);
+    }
+    await ada(`sed -i 's/"requires": "[0-9.]*"/"requires": "0.13"/' agentq.json; save Older`);
+    assert.match(await ada("agentq init --branch v1"), /too old.*agentq init --upgrade$/m);
+  }));
+
+test("a clone from before the set-up releases and fixes as a new one does", () =>
+  withWorld(async (world) => {
+    const { ben, origin } = world;
+    await setUp(world);
+    git(origin, "branch", "v1", "main");
+    for (
+      const [name, work, branch] of [
+        ["release", "agentq submit --branch main --merge --title Release", "main"],
+        ["hotfix", "agentq start --branch main; echo x > fix; agentq submit -m Fix", "main"],
+        ["patch", "git reset -q --hard main; save Fix fix; agentq submit --branch v1", "v1"],
+      ]
+    ) {
+      const stop = await ben(`cp -a . ~/${name}; cd ~/${name}; ${work}`, 2);
+      assert.match(stop, new RegExp(`the branch ${branch} has no agentq.json`));
+    }
   }));

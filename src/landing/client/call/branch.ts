@@ -11,6 +11,7 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { hash } from "../../../platform/hash.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
+import type { DefaultBranch } from "../../queue/chain/default-branch.ts";
 import { newestResult } from "../../queue/chain/early.ts";
 import { openQueue, type Queue } from "../../queue/chain/snapshot.ts";
 import { isEnabled } from "../../settings/requires.ts";
@@ -129,8 +130,8 @@ export async function assertBranchIsClear(
   { origin, names, defaultBranch: usual }: Pick<Queue, "origin" | "names" | "defaultBranch">,
 ): Promise<void> {
   if (context.branch !== null) return;
-  const isNamed = usual !== undefined && usual.namedBy !== null;
-  if (!isNamed) assertSettingsAgree(context, names.branchName);
+  assertSettingsAgree(context, usual!);
+  const isNamed = usual?.namedBy;
   const upstream = upstreamOf(context);
   if (upstream === null || upstream === names.branchName) return;
   // A fresh clone tracks the origin's HEAD, whatever the settings say.
@@ -174,7 +175,11 @@ export async function assertBranchIsClear(
 }
 
 /** A branch that names itself, although the settings on the origin's HEAD name none, would split the team. @throws `usage` */
-function assertSettingsAgree(context: Context, usual: string): void {
+export function assertSettingsAgree(
+  context: Context,
+  { branch: usual, namedBy }: DefaultBranch,
+): void {
+  if (context.branch !== null || namedBy !== null) return;
   const clone = context.repositoryOrNull();
   const own = clone && worktreeSetting(clone)?.branch;
   if (!own || own === usual || trackedSetting(clone, context.remote, own)?.branch !== own) return;

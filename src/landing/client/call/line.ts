@@ -108,7 +108,8 @@ export async function usualBranch(context: Context): Promise<string> {
 /**
  * Records that HEAD is for the branch that the call named, unless git's configuration says what HEAD tracks.
  * A failure is only a warning.
- * @param isSubmitted HEAD was submitted there. If the usual branch has it, that was a release, and the worktree stays as it is.
+ * @param isSubmitted HEAD was submitted there. That binds the worktree to no other branch than the one that the settings name.
+ *   Without that setting, it binds unless the usual branch has HEAD, as in a release.
  */
 export async function noteLine(context: Call<unknown>, isSubmitted = false): Promise<void> {
   const { remote, branch } = context;
@@ -124,8 +125,11 @@ export async function noteLine(context: Call<unknown>, isSubmitted = false): Pro
     const isRecorded = currentLine(repository, remote) !== null;
     if (!isRecorded && !isEnabled(requirementAt(objects, tip), "separateTasks")) return;
     const usual = await usualBranch(context);
-    const released = isSubmitted && usual !== branch && lastSeenTip(repository, remote, usual);
-    if (released && isAncestor(objects, head, released)) return;
+    if (isSubmitted && usual !== branch) {
+      if (lastNamedBranch(repository, printableRemote(context)) !== null) return;
+      const released = lastSeenTip(repository, remote, usual);
+      if (released && isAncestor(objects, head, released)) return;
+    }
     const [fork] = mergeBases(objects, tip, head);
     if (fork === undefined || local === `refs/heads/${usual}`) return;
     writeNotes(repository, withLine(readNotes(repository), { local, remote, branch, usual, fork }));

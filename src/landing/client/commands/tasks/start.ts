@@ -1,5 +1,6 @@
 /** `start`: begins a task that is independent of the worktree's earlier ones. */
 import * as z from "zod/mini";
+import { assertSettingsAgree } from "../../call/branch.ts";
 import type { Call } from "../../call/options.ts";
 import { describeTask, labelOf, submissionMark } from "../../../clone/tasks/naming.ts";
 import { taskState } from "../../../clone/tasks/task.ts";
@@ -17,7 +18,8 @@ export const OPTIONS = z.object({});
 export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
   return reporting(context, async () => {
     context.needsTip = "in-clone";
-    const { branch, tip } = await fetchTip(context, context.branch);
+    const { branch, usual, tip } = await fetchTip(context, context.branch);
+    assertSettingsAgree(context, usual);
     const worktree = await openWorktree(context);
     const keep = await leftBehind(worktree);
     await endRepairs(context);

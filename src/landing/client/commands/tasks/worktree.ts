@@ -44,7 +44,7 @@ import {
   type Switch,
   switchWorktree,
 } from "../../../clone/working-copy/switch/switch.ts";
-import { fetchUpstream } from "../../../clone/working-copy/upstream.ts";
+import { fetchUpstream, type Upstream } from "../../../clone/working-copy/upstream.ts";
 import { aboveCopies, type Copy, countedIn, findCopies } from "../../../clone/tasks/copies.ts";
 import { worktreeName } from "./find.ts";
 import { guessedBranch } from "../../call/session.ts";
@@ -77,7 +77,7 @@ export function lazily<T>(context: Context, work: () => T | Promise<T>): Promise
 export async function fetchTip(
   context: Context,
   named: string | null,
-): Promise<{ branch: string; tip: Oid }> {
+): Promise<Pick<Upstream, "branch" | "usual"> & { tip: Oid }> {
   const { remote, signal, progress } = context;
   const options = {
     remote,
@@ -86,12 +86,12 @@ export async function fetchTip(
     signal,
     onProgress: progress.update,
   };
-  const { branch, upstream, tip } = await fetchUpstream(
+  const { branch, usual, upstream, tip } = await fetchUpstream(
     context.repository(),
     await context.origin(),
     options,
   );
-  if (tip !== null) return { branch, tip };
+  if (tip !== null) return { branch, usual, tip };
   throw new AgentqError("branch-unknown", `${upstream} has no commits yet.`, {
     hint: `Submit the first one with ${spell("submit", { message: "MSG" })}`,
   });

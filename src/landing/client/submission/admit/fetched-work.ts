@@ -12,6 +12,7 @@ import { isByUser, isCleanMerge } from "../../../clone/tasks/fetched-commits.ts"
 import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { quoteTitle } from "../../../clone/tasks/naming.ts";
 import { isInQueue } from "../../../clone/tasks/task.ts";
+import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { shortIds } from "../../../integrate/earlier-work.ts";
 import { parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { sortByOrigin } from "../../../integrate/provenance/fetched.ts";
@@ -109,13 +110,16 @@ function question(
   request: SubmitRequest,
   commits: readonly Oid[],
 ): AgentqError {
-  const { context, place, replace, after } = admission;
+  const { context, session, place, replace, after } = admission;
   const clone = context.repository();
   const include = spell("submit", submitFlags(request, clone.head().oid), { replace, after }, {
     include: shortIds([...request.includes ?? [], ...newestOf(clone, commits)]),
   });
-  // The user's own commits may be the first half of the task.
-  const others = commits.filter((oid) => !isByUser(clone, oid) && !isMerge(clone, oid));
+  // The user's own commits may be the first half of the task, unless they are on the origin's HEAD.
+  const published = lastSeenTip(clone, context.remote, session!.queue.defaultBranch!.head);
+  const others = commits.filter((oid) =>
+    published && contains(context, published, oid) || !isByUser(clone, oid) && !isMerge(clone, oid)
+  );
   const setAside = commandWithout(admission, request, others.length > 0 ? others : commits);
   const alone = setAside
     ? `run: ${setAside}`

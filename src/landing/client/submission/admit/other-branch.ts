@@ -7,16 +7,18 @@ import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { commitInfo, commitsBetween } from "../../../../git/history/history.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Oid } from "../../../../git/types.ts";
-import { addsNothing } from "../../../integrate/provenance/commits.ts";
+import { isByUser, isCleanMerge } from "../../../clone/tasks/fetched-commits.ts";
+import { trackedBy } from "../../../clone/working-copy/switch/lines.ts";
 import { branchSettingAt } from "../../../settings/named-branch.ts";
 import { wasCreatedByPush } from "../../call/foreign-branch.ts";
 import { type BranchConfig, branchConfigAt } from "../../../settings/branch-config.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 import { leadsTo } from "../../../queue/objects/same-origin.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
+import { isMerge, orElse } from "../../../clone/tasks/holdings.ts";
 import { contains, upstreamOf } from "./clone-view.ts";
 import { surveyOf } from "./own-work.ts";
+import { commandWithout } from "./set-aside.ts";
 import type { Admission } from "./types.ts";
 
 /** A branch of the origin, as the clone last fetched it. */
@@ -24,6 +26,11 @@ export interface Branch {
   readonly name: string;
   readonly ref: string;
   readonly tip: Oid;
+}
+
+interface SharedBranch extends Branch {
+  /** It is the default branch or the origin's HEAD, or has a queue. */
+  readonly isLasting: boolean;
 }
 
 /** The last commits of the tickets that the candidate is stacked on. */
@@ -88,17 +95,51 @@ async function examine(
   // The tickets below have answered for their own commits.
   const usual = session.queue.defaultBranch!;
   const added = provenance.commits.filter(({ oid, kind }) =>
-    kind === "new" && !(usual.head !== usual.branch && addsNothing(objects, oid)) &&
+    kind === "new" && !(usual.head !== usual.branch && isCleanMerge(context.repository(), oid)) &&
     !below.some(({ commit }) => contains(context, commit, oid))
   ).map(({ oid }) => oid);
   const branches = branchesWith(admission, added);
   const shared = await sharedAmong(admission, request, branches);
   if (shared.length === 0) return null;
-  const choices = isBranchChosen ? [] : branches.filter(({ name }) => shared.includes(name));
+  const choices = isBranchChosen ? [] : shared;
   const bases = branchedFrom(admission, request.candidate, new Set(added), choices);
-  return isOwn
-    ? questionAboutMerge(admission, request, shared, bases)
-    : question(admission, request, config, shared, bases);
+  // Between lasting branches, only work for the one that the settings name is known to be no release.
+  const isFeature = usual.namedBy && session.queue.isDefault ||
+    !shared.some((one) => one.isLasting);
+  const theirs = isFeature ? commitsBelow(admission, request.candidate, added, shared) : [];
+  // On a feature branch, the user's own commits may be the first half of the task.
+  const foreign = theirs.filter((oid) =>
+    !isByUser(context.repository(), oid) ||
+    shared.some(({ tip, isLasting }) => isLasting && contains(context, tip, oid))
+  );
+  const isForeign = foreign.length > 0;
+  const setAside = commandWithout(admission, request, isForeign ? foreign : theirs, Infinity);
+  const names = [...new Set(shared.map(({ name }) => name))];
+  return question(admission, request, isOwn ? null : config.method, {
+    names,
+    bases,
+    setAside,
+    isForeign,
+  });
+}
+
+/** The commits of other branches on which the agent's own began. None if it has only merged them, or has added nothing. */
+function commitsBelow(
+  { context, session }: Admission,
+  candidate: Oid,
+  added: readonly Oid[],
+  branches: readonly Branch[],
+): Oid[] {
+  const clone = context.repository();
+  const theirs = added.filter((oid) => branches.some(({ tip }) => contains(context, tip, oid)));
+  const own = added.filter((oid) => !theirs.includes(oid));
+  let fork = candidate;
+  while (own.includes(fork)) fork = commitInfo(clone.objects, fork).parents[0]!;
+  const tracksHead =
+    trackedBy(clone, context.remote, clone.head().branch) === session!.queue.defaultBranch!.head;
+  return own.some((oid) => !isMerge(clone, oid)) && (theirs.includes(fork) || tracksHead)
+    ? theirs
+    : [];
 }
 
 /**
@@ -153,14 +194,14 @@ export function branchesWith(admission: Admission, commits: readonly Oid[]): Bra
 }
 
 /**
- * The names of the branches that go on after this ticket: the default one, those with a queue, and those that other
+ * The branches that go on after this ticket: the default one, those with a queue, and those that other
  * clones push to. A feature branch of this clone, or of a pull request, is meant to be squashed.
  */
 async function sharedAmong(
   { context, session }: Admission,
   { pr }: SubmitRequest,
   branches: readonly Branch[],
-): Promise<string[]> {
+): Promise<SharedBranch[]> {
   if (branches.length === 0) return [];
   const headOf = ({ name }: Branch): string => `refs/heads/${name}`;
   const queueOf = ({ name }: Branch): string => `${context.namespace}/${name}/queue`;
@@ -168,17 +209,18 @@ async function sharedAmong(
   const usual = session!.queue.defaultBranch!;
   const { refs } = await session!.origin.refs(wanted, context.signal);
   function isPushedOnlyFromHere({ ref }: Branch): boolean {
-    const log = readReflog(context.repository(), ref);
-    return wasCreatedByPush(log) && log.every(({ message }) => message === "update by push");
+    const clone = context.repository();
+    const log = readReflog(clone, ref);
+    // The host's button to update a branch adds such a merge.
+    return wasCreatedByPush(log) &&
+      log.every((entry) => entry.message === "update by push" || isCleanMerge(clone, entry.new!));
   }
-  const shared = branches.filter((branch) => {
-    if (!refs.has(headOf(branch))) return false;
-    if ([usual.branch, usual.head].includes(branch.name) || refs.has(queueOf(branch))) {
-      return true;
-    }
-    return pr === undefined && !isPushedOnlyFromHere(branch);
+  return branches.filter((branch) => refs.has(headOf(branch))).flatMap((branch) => {
+    const isLasting = [usual.branch, usual.head].includes(branch.name) || refs.has(queueOf(branch));
+    return isLasting || pr === undefined && !isPushedOnlyFromHere(branch)
+      ? { ...branch, isLasting }
+      : [];
   });
-  return [...new Set(shared.map(({ name }) => name))];
 }
 
 const MAX_NAMED = 3;
@@ -186,66 +228,61 @@ const MAX_NAMED = 3;
 const listed = (branches: readonly string[]): string =>
   branches.slice(0, MAX_NAMED).join(", ") + (branches.length > MAX_NAMED ? " and others" : "");
 
-/** A branch without settings squashes nothing, so the only question is whether it is the right one. */
-function questionAboutMerge(
-  { context, place }: Admission,
-  request: SubmitRequest,
-  branches: readonly string[],
-  bases: readonly string[],
-): AgentqError {
-  const again = submitFlags(request, context.repository().head().oid);
-  const command = spell("submit", again, { merge: true });
-  const submitTo = (branch: string): string => spell("submit", again, { branch });
-  const hint = [
-    ...bases.slice(0, MAX_NAMED).map((base) =>
-      `If your change is for ${base}, land it there: ${submitTo(base)}`
-    ),
-    `Only if the user wants those commits on ${place.branch}, run: ${command}`,
-  ];
-  return new AgentqError(
-    "other-branch",
-    `nothing was queued, because this would take commits of ${listed(branches)} to ${place.branch}`,
-    {
-      hint: hint.join("\n"),
-      details: {
-        branches,
-        command,
-        ...(bases.length === 1 && { branchCommand: submitTo(bases[0]!) }),
-      },
-    },
-  );
+interface Answers {
+  /** The branches whose commits would come along, and those among them on which the work began. */
+  readonly names: string[];
+  readonly bases: string[];
+  /** The command that leaves those commits out, and whether they are known to be no part of the task. */
+  readonly setAside: string | null;
+  readonly isForeign: boolean;
 }
 
+/** @param method null for a branch without settings, which squashes nothing, so that only the branch is in question */
 function question(
-  { context, place }: Admission,
+  { context, place, session }: Admission,
   request: SubmitRequest,
-  { method }: BranchConfig,
-  branches: readonly string[],
-  bases: readonly string[],
+  method: BranchConfig["method"] | null,
+  { names, bases, setAside, isForeign }: Answers,
 ): AgentqError {
   const again = submitFlags(request, context.repository().head().oid);
   const command = spell("submit", again, { merge: true });
   const flattenCommand = spell("submit", again, { flatten: true });
   const submitTo = (branch: string): string => spell("submit", again, { branch });
-  const names = listed(branches);
-  return new AgentqError(
-    "other-branch",
-    `nothing was queued, because this would ${method} commits of ${names} onto ${place.branch}. ` +
-      "A later merge of the branches could then bring deleted files back.",
-    {
-      hint: [
-        ...bases.slice(0, MAX_NAMED).map((base) =>
-          `If your change is for ${base}, land it there: ${submitTo(base)}`
-        ),
+  const ofBases = bases.slice(0, MAX_NAMED);
+  // Where the settings name a branch, only the user may choose another.
+  const isNamed = Boolean(session!.queue.defaultBranch?.namedBy);
+  const hint = [
+    ...isNamed
+      ? []
+      : ofBases.map((base) => `If your change is for ${base}, land it there: ${submitTo(base)}`),
+    ...setAside && isForeign
+      ? [`To land only your own work on ${place.branch}, run: ${setAside}`]
+      : [],
+    ...method === null
+      ? [`Only if the user wants those commits on ${place.branch}, run: ${command}`]
+      : [
         `If those commits belong on ${place.branch}, land them as a merge: ${command}`,
         `If the branches will never be merged again, ${method} them: ${flattenCommand}`,
-      ].join("\n"),
-      details: {
-        branches,
-        command,
-        flattenCommand,
-        ...(bases.length === 1 && { branchCommand: submitTo(bases[0]!) }),
-      },
+      ],
+    ...isNamed
+      ? ofBases.map((base) =>
+        `Only if the user wants your change on ${base}, run: ${submitTo(base)}`
+      )
+      : [],
+    ...setAside && !isForeign ? [`Only if those commits are another task's, run: ${setAside}`] : [],
+  ];
+  const effect = method === null
+    ? `take commits of ${listed(names)} to ${place.branch}`
+    : `${method} commits of ${listed(names)} onto ${place.branch}. ` +
+      "A later merge of the branches could then bring deleted files back.";
+  return new AgentqError("other-branch", `nothing was queued, because this would ${effect}`, {
+    hint: hint.join("\n"),
+    details: {
+      branches: names,
+      command,
+      ...(method !== null && { flattenCommand }),
+      ...(bases.length === 1 && { branchCommand: submitTo(bases[0]!) }),
+      ...(setAside && { setAside }),
     },
-  );
+  });
 }

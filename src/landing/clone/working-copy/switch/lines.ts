@@ -4,13 +4,14 @@
  */
 import { isAncestor, mergeBases } from "../../../../git/history/history.ts";
 import { isOid } from "../../../../git/objects/oid.ts";
+import { updateRef } from "../../../../git/refs/ref-update.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import { readHead, type Repository } from "../../../../git/repository/repository.ts";
 import { userWorktrees } from "../../../../git/repository/user-worktrees.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { trackedDefault } from "../last-seen-default.ts";
 import { trackingRefOf } from "../tracking.ts";
-import { type Line, readNotes, type WorktreeNotes } from "./notes.ts";
+import { type Line, readNotes, type WorktreeNotes, writeNotes } from "./notes.ts";
 
 export const shortName = (ref: string): string => ref.replace(/^refs\/heads\//, "");
 
@@ -85,6 +86,20 @@ export function withLine(notes: WorktreeNotes, line: Omit<Line, "since">): Workt
   const lines = [...others, { ...line, since }];
   // A line for the usual branch is only needed to keep it from continuing another.
   return { ...notes, lines: lines.some(({ branch, usual }) => branch !== usual) ? lines : [] };
+}
+
+/** If HEAD is on the local branch `name`, detaches it for work on another line, and returns true. */
+export function detachFrom(
+  repository: Repository,
+  name: string,
+  line: Pick<Line, "remote" | "branch" | "usual">,
+): boolean {
+  const { oid: head, branch: local } = repository.head();
+  if (head === null || local !== `refs/heads/${name}`) return false;
+  writeNotes(repository, withLine(readNotes(repository), { ...line, local: null, fork: head }));
+  const message = `checkout: moving from ${name} to ${head}`;
+  updateRef(repository, { ref: "HEAD", new: head, message, noDeref: true });
+  return true;
 }
 
 /** Whether a local branch is still where this worktree left it, and no other one has checked it out. */
