@@ -118,7 +118,12 @@ test("installing becomes the setup, unless it builds the project", () => {
     ],
     [
       { ...TEST, "uv.lock": "" },
-      `${UV_OWN} && uv sync --locked $own && uv pip install -q -p .venv pytest`,
+      [
+        UV_OWN,
+        ...["uv sync --locked $own", "uv pip install -q -p .venv pytest"].map((run) =>
+          `{ ${run} --offline 2>/dev/null || ${run}; }`
+        ),
+      ].join(" && "),
       "uv run --locked python -m pytest",
     ],
 

@@ -29,9 +29,9 @@ async function plan(files: Record<string, string>, ...jobs: string[][]) {
   const { setup, verify } = planned.settings;
   const checks = verify.map(({ run }) => run);
   const calls = setup!.run.replaceAll(UV_OWN, "").replace(/ \$own| --use-pep517 --log \S+/g, "")
-    .match(/(uv (sync|pip|tool)|pip install -q|poetry install)[^&]*/g)!;
+    .match(/(uv (sync|pip|tool)|pip install -q|poetry install)[^&|;]*/g)!;
   return {
-    installs: calls.filter((call) => !call.includes("own.txt")).map((call) => call.trim()),
+    installs: calls.filter((call) => !/own\.txt|--offline/.test(call)).map((call) => call.trim()),
     isInput: pathMatcher(setup!.inputs),
     checks,
     tests: checks.at(-1)!.replace(". .venv/bin/activate && ", ""),
@@ -79,7 +79,7 @@ test("the tools of the linters are fetched ahead of time", async () => {
     "uv run pytest",
   ]);
   assert.deepEqual(planned.installs, [
-    "uv sync --locked --group style",
+    "uv sync --locked --group style --no-install-workspace",
     "uv sync --locked",
     "uv tool install -q -U mypy",
   ]);

@@ -39,7 +39,9 @@ export function fetchesFor(
     const start = words.slice(0, words.length - command.length);
     const addsList = runner !== undefined && LINTERS.test(command[0] ?? "") &&
       `${commandLine(start)} `.startsWith(`${runner}--`);
-    return addsList ? [commandLine(start.with(1, "sync"))] : [];
+    return addsList
+      ? [`{ ${commandLine(start.with(1, "sync"))} --no-install-workspace || true; }`]
+      : [];
   });
 }
 
@@ -47,7 +49,7 @@ export function fetchesFor(
 export const toolInstalls = (commands: readonly (readonly string[])[]): string[] =>
   commands.filter(([program, tool = ""]) => program === "uvx" && LINTERS.test(tool))
     .map(([, tool]) =>
-      `${TOOL_FOLDER} UV_TOOL_BIN_DIR=.venv/tool-bin uv tool install -q -U ${tool}`
+      `{ ${TOOL_FOLDER} UV_TOOL_BIN_DIR=.venv/tool-bin uv tool install -q -U ${tool} || true; }`
     );
 
 export function recognize(project: PythonProject, words: readonly string[]): Recognized | null {

@@ -134,6 +134,10 @@ function keptLock({ has }: Project, name: string): { keep: string[]; restore: st
 const UV_OWN =
   `own=$(awk -F'"' '/^name =/ { name = $2 } /^source = . (editable|directory)/ { print "--reinstall-package", name }' uv.lock)`;
 
+/** uv would ask the index even about what it has in its cache. */
+const offlineFirst = (command: string): string =>
+  `{ ${command} --offline 2>/dev/null || ${command}; }`;
+
 /** @param addsUsual whether to add the lists that tests usually need to what the CI installs */
 function uv(
   files: Project,
@@ -162,8 +166,8 @@ function uv(
     install: [
       ...restore ? ["uv lock --refresh"] : [],
       UV_OWN,
-      `${sync} $own`,
-      ...added.length > 0 ? [`uv pip install -q -p .venv ${commandLine(added)}`] : [],
+      offlineFirst(`${sync} $own`),
+      ...added.length > 0 ? [offlineFirst(`uv pip install -q -p .venv ${commandLine(added)}`)] : [],
     ].join(" && "),
     prepare: keep,
     build: `${restore}${UV_OWN} && { ${rebuild} --offline || ${rebuild}; }`,
