@@ -71,6 +71,8 @@ test("a check of the affected packages gets a warning unless a control run tests
   for (const run of [affected, "npx turbo run test --affected", "npx nx affected -t test"]) {
     assert.match(problems(run).join(), /tests nothing in a control run/, run);
   }
+  const unused = { "package.json": '{"scripts": {"test": "nx affected -t test"}}' };
+  assert.doesNotMatch(problems("npx nx run-many -t test", unused).join(), /control run/);
   const isControl = '[ "$(git rev-parse HEAD)" = "$AGENTQ_TIP" ]';
   assert.deepEqual(problems(`if ${isControl}; then pnpm -r test; else ${affected}; fi`), []);
 });
