@@ -315,7 +315,11 @@ function adopt(job: JobState, step: ShellStep, command: CiCommand, match: Match)
   );
   const dropped = purpose !== "test" ? [] : [
     ...variables.filter(([name]) => !(name in env)).map(([name]) => `$${name}`),
-    ...suite === undefined ? [] : command.words.slice(1).filter((word) => !kept.includes(word)),
+    ...suite === undefined
+      ? []
+      : command.words.slice(command.words[0] === "poetry" ? 2 : 1).filter((word) =>
+        !kept.includes(word)
+      ),
   ];
   job.adopted.push({
     ...match,
