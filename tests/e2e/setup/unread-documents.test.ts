@@ -42,8 +42,8 @@ async function project(settings, files = {}) {
   return world;
 }
 
-async function trial(agent, { flags = [], status = 0, ...options }: Record<string, any> = {}) {
-  const document = await runJson(agent, ["init", "--try", ...flags], status, options);
+async function trial(agent, { flags = [] as string[], status = 0 } = {}) {
+  const document = await runJson(agent, ["init", "--try", ...flags], status);
   const { trial, warnings } = initDocument.parse(document);
   return {
     offer: trial!.suggestedUnchecked,

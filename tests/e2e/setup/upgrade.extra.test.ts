@@ -32,6 +32,7 @@ for (
     ...sample(["0.6.0", "0.7.0", "0.8.0"], 3),
     ...size([], ["0.9.0", "0.10.0", "0.11.0", "0.12.0", "0.13.0"]),
     "0.14.0",
+    "0.15.0",
   ]
 ) {
   scenario(`the files of ${version} become today's, and land`, async () => {
