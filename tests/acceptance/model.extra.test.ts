@@ -16,4 +16,5 @@ const seeds = Array.from({ length }, (_, index) => first + index);
 
 playSeeds("full", shard(seeds));
 playSeeds("tasks", shard(seeds));
+playSeeds("teams", shard(seeds));
 playSeeds("plain", shard(seeds.slice(0, Math.ceil(length / 10))));

@@ -7,14 +7,18 @@ import { binary } from "../../e2e/harness/agent.ts";
 import { scenario } from "../../e2e/harness/scenario.ts";
 import { methodOf, play, STORIES } from "./stories.ts";
 import { playTasks, TASK_STORIES } from "./tasks/stories.ts";
+import { playTeam, TEAM_STORIES } from "./teams/stories.ts";
 import { IN_PROCESS } from "./world.ts";
 import { size } from "../../helpers/size.ts";
 
 /** At full size, every tenth seed is played through the binary. Otherwise the plain stories are. */
-const usesBinary = (kind, seed) => size(kind === "plain", seed % 10 === 0);
+const usesBinary = (kind, seed) =>
+  Boolean(process.env.AGENTQ_BIN) || size(kind === "plain", seed % 10 === 0);
+
+const PLAYERS = { tasks: [TASK_STORIES, playTasks], teams: [TEAM_STORIES, playTeam] };
 
 export function playSeeds(kind, chosen) {
-  const [stories, playStory] = kind === "tasks" ? [TASK_STORIES, playTasks] : [STORIES[kind], play];
+  const [stories, playStory] = PLAYERS[kind] ?? [STORIES[kind], play];
   const total = { commands: 0, questions: 0, kills: 0, conflicts: 0, repeated: 0 };
   after(() =>
     console.log(

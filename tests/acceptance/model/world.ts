@@ -37,8 +37,8 @@ export class Clone {
   readonly dir: string;
   private readonly env: Record<string, string>;
 
-  constructor(readonly name: string, readonly world: World) {
-    const [home, email] = [join(world.dir, name), `${name}@example.com`];
+  constructor(readonly name: string, readonly world: World, author = name) {
+    const [home, email] = [join(world.dir, name), `${author}@example.com`];
     this.dir = join(home, "clone");
     this.env = gitEnv({
       HOME: home,

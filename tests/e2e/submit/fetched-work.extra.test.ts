@@ -162,3 +162,13 @@ test("wait offers the agent's own draft before fetched commits", () =>
     await ben(`${AS_ADA}; touch own; agentq start; git fetch; git switch --detach origin/topic`);
     assert.match(await ben("agentq wait", 1), /If it should land, run agentq reopen d1/);
   }));
+
+test("a change that was made on a colleague's branch can land alone", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada(PUSH_TOPIC);
+    await ben("git fetch; git switch --detach origin/topic; save One one");
+    await ben((await ben.json("submit")).error.details.setAside);
+    const question = await ben("git switch topic; save Two two; agentq submit --branch main", 1);
+    await ben(firstHint(question));
+    assert.deepEqual(files(), ["one", "two"]);
+  }));
