@@ -168,8 +168,11 @@ test("nothing is cleaned away that the checks need from another part of the setu
   assert.deepEqual([settings.setup.cleanAfter, settings.verify], [undefined, [{
     run: `${CI} && npm test`,
   }]]);
-  const versioned = { "pyproject.toml": '[tool.x]\nversion_file = "v.py"', "test_a.py": "" };
-  assert.equal(plan({ ...npm(BUILDS), ...versioned }).settings.setup.cleanAfter, undefined);
+  const generating = {
+    "api/package.json": '{"scripts": {"test": "x"}, "dependencies": {"prisma": "6"}}',
+    "api/schema.prisma": 'output = "client"',
+  };
+  assert.equal(plan({ ...npm(BUILDS), ...generating }).settings.setup.cleanAfter, undefined);
 });
 
 test("settings that admit older landers cannot clean", () => {
