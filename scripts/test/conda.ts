@@ -6,19 +6,24 @@ import process from "node:process";
 import type { PlannedTest } from "./plan.ts";
 
 /** The variable through which tests find each program. If the caller has set it, nothing is installed. */
-const VARIABLES = { git: "NEW_GIT", gitea: "GITEA", actionlint: "ACTIONLINT" };
+const VARIABLES = { git: "NEW_GIT", gitea: "GITEA", actionlint: "ACTIONLINT", uv: "TEST_UV" };
 export type CondaProgram = keyof typeof VARIABLES;
+
+/** What tests expect to find beside a program. */
+const COMPANIONS: Readonly<Record<string, readonly string[]>> = {
+  uv: ["python=3.12", "pytest", "colorama", "hatchling", "editables"],
+};
 
 const attempted = new Set<string>();
 
 /** Installs a package, such as `nodejs=22`, and returns the path of its program. */
-function install(spec: string, program = spec): string {
+export function install(spec: string, program = spec): string {
   const prefix = resolve("node_modules/.cache", spec.replace("=", "-"));
   const path = join(prefix, "bin", program);
   if (!existsSync(path) && !attempted.has(spec)) {
     attempted.add(spec);
     const args = ["create", "-q", "-y", "-p", prefix, "--override-channels", "-c", "conda-forge"];
-    spawnSync("micromamba", [...args, spec], { stdio: "inherit" });
+    spawnSync("micromamba", [...args, spec, ...COMPANIONS[spec] ?? []], { stdio: "inherit" });
   }
   if (existsSync(path)) return path;
   throw new Error(`Could not install ${spec} from conda-forge. Check that micromamba is on PATH.`);
