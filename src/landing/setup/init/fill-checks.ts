@@ -1,12 +1,12 @@
 /** Adds checks to an `agentq.json` that has none. Its comments and its other settings stay. */
 import { Buffer } from "node:buffer";
-import { applyEdits, modify, parse } from "jsonc-parser";
+import { parse } from "jsonc-parser";
 import { isAgentqError } from "../../../errors.ts";
 import { decodeSavedText } from "../../../platform/text.ts";
 import { parseBranchConfig } from "../../settings/branch-config.ts";
 import type { InitialSettings } from "./initial-settings.ts";
 import type { Layout } from "./layout.ts";
-import { settingsText } from "./settings-text.ts";
+import { withSettings } from "./settings-text.ts";
 
 /** Returns the new text, or null if the file has checks already or would not be valid. */
 export function withChecks(
@@ -24,13 +24,8 @@ export function withChecks(
       cache: own.cache ? undefined : cache,
       verify,
     };
-    const isUnedited = text === settingsText(own, layout);
-    for (const [key, value] of Object.entries(added)) {
-      if (value === undefined) continue;
-      const formattingOptions = { insertSpaces: !layout.usesTabs, tabSize: layout.indentWidth };
-      text = applyEdits(text, modify(text, [key], value, { formattingOptions }));
-    }
-    if (isUnedited) text = settingsText(parse(text), layout);
+    const settings = Object.entries(added).filter(([, value]) => value !== undefined);
+    text = withSettings(text, settings.map(([key, value]) => [[key], value]), layout);
     // With an object in `verify`, settings that were ignored so far can be errors.
     return parseBranchConfig(Buffer.from(text)).checks.length > 0 ? text : null;
   } catch (error) {
