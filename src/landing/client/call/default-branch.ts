@@ -1,6 +1,6 @@
 /**
  * Finds a call's default branch, which `branch` in `agentq.json` may name. Each of its listings of refs carries the
- * answer beside the origin's HEAD, and that answer is the same from the first to the last.
+ * answer beside the origin's HEAD, and the settings are read only for the first.
  *
  * next-copy.ts says what to read. The refs that it is likely to need come with that first listing.
  */
@@ -53,7 +53,9 @@ export function withDefaultBranch(context: Context, origin: Origin): Origin {
       ({ listing, found } = await search);
     }
     if (found.problem && context.branch === null) throw errorOf(found);
-    return { ...listing, defaultBranch: found };
+    // The origin's HEAD may be renamed during the call.
+    const renamed = found.namedBy === null && defaultBranchIn(listing);
+    return { ...listing, defaultBranch: { ...found, ...renamed } };
   }
 
   function inputs(prefixes: readonly string[]): Input[] | null {
