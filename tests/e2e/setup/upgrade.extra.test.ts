@@ -41,7 +41,8 @@ for (
     await runJson(agent, ["init"], 0, old);
     await runJson(agent, ["submit", "-m", "Set up agentq"], 0, old);
     const { stdout } = await run(agent, ["init", "--upgrade"]);
-    assert.ok(stdout.includes(`\n+  "requires": "${NEWEST}",\n`), stdout);
+    const raisesLevel = version !== `${NEWEST}.0`;
+    assert.equal(stdout.includes(`\n+  "requires": "${NEWEST}",\n`), raisesLevel, stdout);
     assert.match(stdout, /run agentq init --upgrade --apply\n$/);
     assert.equal(git(agent.dir, "status", "-s"), "");
     await runJson(agent, APPLY);
