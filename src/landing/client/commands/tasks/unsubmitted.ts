@@ -16,7 +16,7 @@ import { cloneHistory } from "../../../integrate/provenance/reflog.ts";
 import { queuesBeside } from "../../../reports/worktrees/tasks.ts";
 import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
 import { requirementOf } from "../../call/requirement.ts";
-import { areFetched, isOnlyRead } from "../../../clone/tasks/fetched-commits.ts";
+import { areFetched, isOnlyRead } from "../../../clone/working-copy/fetched-commits.ts";
 import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { labelIn, quoteTitle } from "../../../clone/tasks/naming.ts";
 import { type Draft, listDrafts } from "../../../clone/working-copy/switch/drafts.ts";

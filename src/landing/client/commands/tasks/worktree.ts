@@ -17,7 +17,7 @@ import { isEnabled } from "../../../settings/requires.ts";
 import { newCommits } from "../../../integrate/provenance/landed.ts";
 import { withStage } from "../../../integrate/provenance/tree-edit.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
-import { isOnlyRead } from "../../../clone/tasks/fetched-commits.ts";
+import { isOnlyRead } from "../../../clone/working-copy/fetched-commits.ts";
 import { orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import type { Position } from "../../../clone/tasks/position.ts";
 import type { Task } from "../../../clone/tasks/task.ts";

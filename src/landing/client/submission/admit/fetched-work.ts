@@ -8,7 +8,7 @@ import { commitInfo } from "../../../../git/history/history.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
-import { isByUser, isCleanMerge } from "../../../clone/tasks/fetched-commits.ts";
+import { isByUser, isCleanMerge } from "../../../clone/working-copy/fetched-commits.ts";
 import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { quoteTitle } from "../../../clone/tasks/naming.ts";
 import { isInQueue } from "../../../clone/tasks/task.ts";

@@ -7,7 +7,7 @@ import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { commitInfo, commitsBetween } from "../../../../git/history/history.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Oid } from "../../../../git/types.ts";
-import { isByUser, isCleanMerge } from "../../../clone/tasks/fetched-commits.ts";
+import { isByUser, isCleanMerge } from "../../../clone/working-copy/fetched-commits.ts";
 import { trackedBy } from "../../../clone/working-copy/switch/lines.ts";
 import { branchSettingAt } from "../../../settings/named-branch.ts";
 import { wasCreatedByPush } from "../../call/foreign-branch.ts";

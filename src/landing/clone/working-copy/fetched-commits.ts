@@ -7,9 +7,9 @@ import { addsNothing, emailOf, summaryOf } from "../../integrate/provenance/comm
 import { sortByOrigin } from "../../integrate/provenance/fetched.ts";
 import { lineagesOf } from "../../integrate/provenance/originals.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import { identityLine } from "../working-copy/identity.ts";
-import { editsInMerge } from "./change.ts";
-import { holds, isMerge, orElse } from "./holdings.ts";
+import { identityLine } from "./identity.ts";
+import { editsInMerge } from "../tasks/change.ts";
+import { holds, isMerge, orElse } from "../tasks/holdings.ts";
 
 /** True of every commit if the clone has no identity. */
 export function isByUser({ config, objects }: Repository, oid: Oid): boolean {
