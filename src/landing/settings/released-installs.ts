@@ -1,6 +1,7 @@
 /** The exact forms in which `init` of 0.3 to 0.15 installed packages. Earlier releases wrote no `setup`. */
 import type { BranchConfig } from "./branch-config.ts";
 import { comparedEntries } from "./compared.ts";
+import { inWholeRun } from "./whole-run.ts";
 
 const WORD = String.raw`(?:[\w./:=,@+-]+|(?:'[^']*'|\\')+)`;
 const LIST = "(?:tests?|testing|dev)";
@@ -93,8 +94,11 @@ export function replacesInstall(config: BranchConfig, proposed: BranchConfig): b
   const differs = (part: (one: BranchConfig) => unknown): boolean =>
     JSON.stringify(part(config)) !== JSON.stringify(part(proposed));
   const missing = config.verify.filter((command) => !proposed.verify.includes(command));
+  // The same upgrade may move the uses of `$AGENTQ_FAILED` into a `rerun`.
   const keepsChecks = missing.map((command) => withoutRepeats(command, config))
-    .every((rest) => rest === "" || proposed.verify.includes(rest));
+    .every((rest) =>
+      ["", ...proposed.verify].some((kept) => [rest, inWholeRun(rest)].includes(kept))
+    );
   if (!keepsChecks || differs(({ sandbox }) => sandbox) || differs(comparedEntries)) return false;
   if (installs.some(({ ecosystem }) => /^(Python|JavaScript|Maven|\.NET)$/.test(ecosystem))) {
     return missing.length > 0 || differs(({ setup }) => [setup!.run, setup!.cleanAfter]);

@@ -63,7 +63,10 @@ const configOf = (settings: string | object) =>
     Buffer.from(typeof settings === "string" ? settings : JSON.stringify(settings)),
   );
 
-const VERSIONS = size(["0.3.0", "0.14.0", "0.15.0"], Object.keys(RELEASED_COMMITS).slice(2));
+const VERSIONS = size(
+  ["0.3.0", "0.12.0", "0.14.0", "0.15.0"],
+  Object.keys(RELEASED_COMMITS).slice(2),
+);
 
 for (const [name, files] of Object.entries(PROJECTS)) {
   scenario(`${name}: each released setup becomes today's, which then stays`, async () => {

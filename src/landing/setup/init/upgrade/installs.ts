@@ -13,6 +13,7 @@ import {
   releasedInstalls,
   withoutRepeats,
 } from "../../../settings/released-installs.ts";
+import { isRuntimeFile } from "../../../settings/runtime-files.ts";
 import { readCi } from "../ci/steps.ts";
 import type { CiJob } from "../ci/types.ts";
 import { inFolder } from "../ecosystems/ecosystem.ts";
@@ -71,7 +72,9 @@ export async function upgradeInstalls(text: string, project: Project): Promise<s
   });
   if (packages.length < wanted.length) return null;
   const own = parse(text);
-  const isKnown = (input: string) => setup?.inputs.includes(input) || EARLIER_INPUT.test(input);
+  // 0.12 named the files that pin a runtime, which now always count.
+  const isKnown = (input: string) =>
+    setup?.inputs.includes(input) || isRuntimeFile(input) || EARLIER_INPUT.test(input);
   const environments = packages.filter(({ ecosystem }) => ecosystem === "Python")
     .map(({ folder }) => patternFromTop(folder, "/.venv"));
   // Only a compiled project had no cache for its environment.

@@ -1,0 +1,12 @@
+/** What remains of a check that mentions `$AGENTQ_FAILED` in a whole run, where it is empty. */
+
+/** Each captures what a whole run executes. */
+const CHOICES = [
+  /\bif \[ -z "\$AGENTQ_FAILED" \]; then ([^;\n]+)(?:; else [^;\n]+)?; fi\b/g,
+  /\{ \[ -n "\$AGENTQ_FAILED" \] \|\| ([^;\n]+); \}/g,
+  /\$\{AGENTQ_FAILED:-([^{}]*)\}/g,
+];
+const OPERAND = /( --)? \$AGENTQ_FAILED(?=[\s;&|)]|$)| \$\{AGENTQ_FAILED:\+[^{}]*\}/g;
+
+export const inWholeRun = (script: string): string =>
+  CHOICES.reduce((text, choice) => text.replace(choice, "$1"), script).replace(OPERAND, "");
