@@ -25,6 +25,7 @@ async function landsOn(origin: TestOrigin): Promise<void> {
     assert.equal(submitted.status, 0, submitted.stdout + submitted.stderr);
   }
   // A full clone, whose history doesn't meet the origin's.
+  await run(early, ["try"]);
   await run(early, ["land"]);
   assert.equal(git(origin.dir, "diff", "--name-only", end, "main"), "new0\nnew1\nnew2");
   git(origin.dir, "fsck");

@@ -2,6 +2,7 @@
 import { join } from "node:path";
 import { quoteConfig } from "../../../git/config/config-file.ts";
 import { fetchedRefs, forgetFetched } from "../../../git/refs/fetched-refs.ts";
+import { parseCommitLinks } from "../../../git/objects/commit.ts";
 import { promisorOf } from "../../../git/objects/missing-blobs.ts";
 import { removeAbandonedPacks } from "../../../git/pack/pack-store.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";
@@ -38,7 +39,7 @@ export function landingRepository(
 ): Repository {
   if (
     clone !== null && clone.shallow.size === 0 &&
-    (shallow ?? []).every((oid) => clone.objects.has(oid)) && !isReadOnly(clone.commonDir)
+    (shallow ?? []).every((oid) => hasParents(clone, oid)) && !isReadOnly(clone.commonDir)
   ) {
     // A later `git fetch --depth` in the clone would otherwise move merge bases and bring reverted changes back.
     clone.objects.pinHistory(new Set());
@@ -76,6 +77,11 @@ export function landingRepository(
   repository.objects.nearby = clone?.objects;
   return repository;
 }
+
+/** A fetch that did not know the origin's boundary may have brought the commit alone. */
+const hasParents = ({ objects }: Repository, oid: Oid): boolean =>
+  objects.has(oid) &&
+  parseCommitLinks(objects.read(oid).data, oid).parents.every((one) => objects.has(one));
 
 /** Records where history ends in git's `shallow` file. */
 function endHistoryAt(repository: Repository, shallow: readonly Oid[]): void {
