@@ -38,6 +38,20 @@ scenario("the command of a hint, which has no -m, keeps the body", async () => {
   assert.match(landed(), /\n\nCloses #12\n/);
 });
 
+for (
+  const [amend, body] of [[["-m", "Add sorting\n\nCloses #21"], "#21"], [["--no-edit"], "#12"]]
+) {
+  scenario(`after commit --amend ${amend[0]}, the landing closes ${body}`, async () => {
+    const { agent, landed } = project();
+    agentCommit(agent, { sort: "1\n" }, "Add sorting");
+    await runJson(agent, ["submit", "-m", MESSAGE, "--no-wait"]);
+    if (body === "#12") write(agent.dir, "sort", "2\n");
+    git(agent.dir, "commit", "-qa", "--amend", ...amend);
+    await runJson(agent, ["submit"]);
+    assert.deepEqual(landed().match(/#\d+/g), [body]);
+  });
+}
+
 scenario("the guard reads the body", async () => {
   const { origin, agent } = project();
   agentCommit(agent, { sort: "1\n" }, "Start");

@@ -5,11 +5,12 @@ import type { Oid } from "../../../../git/types.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { isEnabled } from "../../../settings/requires.ts";
+import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import { splitParts } from "../../../integrate/provenance/parts.ts";
 import { isPlaceholder, isPlaceholderOfAnyType } from "../../../integrate/title.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import type { TaskClaim } from "../../../clone/tasks/claim.ts";
-import { endOf, holds } from "../../../clone/tasks/holdings.ts";
+import { endOf, holds, isMerge, orElse } from "../../../clone/tasks/holdings.ts";
 import {
   plainRequest,
   replacedTicket,
@@ -40,6 +41,8 @@ import { claimResolution } from "../resolution/admit.ts";
 
 /** A ticket names at most this many of the candidates that it includes. */
 const MAX_INCLUDES = 256;
+
+const REWRITTEN: readonly Related["form"][] = ["amended", "rebased", "dissolved"];
 
 export interface EarlierWork {
   /** The request, with what it inherits. */
@@ -181,7 +184,12 @@ function claimOf(
     .map((one) => one.candidate);
 
   const isHeir = continued !== undefined && inherits(stack, continued);
-  const given = isHeir ? withFlags(asked, old!.flags) : asked;
+  const dropsBody = isHeir && old!.flags.body && hasNewMessage(clone, continued, commits);
+  if (dropsBody && !asked.body) {
+    admission.warn("the body of the earlier -m is left out, because the commit has a new message.");
+  }
+  const inherited = dropsBody ? { ...old!.flags, body: undefined } : old?.flags;
+  const given = isHeir ? withFlags(asked, inherited!) : asked;
   const ranksTypes = isEnabled(admission, "intendedTitles");
   const saysNothing = ranksTypes ? isPlaceholderOfAnyType : isPlaceholder;
   const keepsTitle = continued !== undefined && !saysNothing(old!.title) &&
@@ -251,9 +259,22 @@ function isOnEmptyTask(clone: Repository, { tasks, commits, upstream, policy }: 
 
 /** Whether the agent has changed the message that the title came from. */
 function isReworded(clone: Repository, { task, form }: Related, commits: readonly Oid[]): boolean {
-  return ["amended", "rebased", "dissolved"].includes(form) &&
+  return REWRITTEN.includes(form) &&
     subjectsOf(clone, task.commits).includes(task.title) &&
     !subjectsOf(clone, commits).includes(task.title);
+}
+
+/** Whether a rewrite has replaced the message of one of the task's commits. */
+function hasNewMessage(
+  clone: Repository,
+  { task, form }: Related,
+  commits: readonly Oid[],
+): boolean {
+  const messageOf = (oid: Oid): string =>
+    orElse("", () => summaryOf(clone.objects, oid).message.trim());
+  const messages = commits.map(messageOf);
+  return REWRITTEN.includes(form) &&
+    task.commits.some((oid) => !isMerge(clone, oid) && !messages.includes(messageOf(oid)));
 }
 
 /** A ticket stays if the candidate only adds a merge to it. */
