@@ -113,6 +113,42 @@ story("a retried job is shown the findings first", async ({ ada, ben, titles }) 
   assert.deepEqual(titles(), ["One"]);
 });
 
+for (
+  const [how, read, flags] of [
+    ["reads its status", "agentq status --key job", "--key job"],
+    ["replaces the task", "true", "--replace 0"],
+    ["replaces the task under its key", "true", "--key job --replace 0"],
+  ]
+) {
+  story(`a job that ${how} lands at once if it differs`, async ({ ada, ben, titles }) => {
+    await ada(`save One one; ${SUBMIT} --key job; ${requestChanges(0)}`);
+    await ben(`${read}; save One one other; agentq submit ${flags}; agentq wait`);
+    assert.deepEqual(titles(), ["One"]);
+  });
+
+  story(`a job that ${how} stops if only the branch has moved`, async ({ ada, ben, titles }) => {
+    await ada(`save One one; ${SUBMIT} --key job; ${requestChanges(0)}`);
+    await ben(`save Two two; agentq submit; ${read}; echo One > one`);
+    assert.match(await ben(`agentq submit -m Again ${flags}`, 1), /Add an index/);
+    assert.deepEqual(titles(), ["Two"]);
+  });
+}
+
+story("in the task's own worktree, --replace shows the findings first", async ({ ada, ben }) => {
+  await ada(`save One one; ${SUBMIT}`);
+  await ben(requestChanges(0));
+  assert.match(await ada("save More one; agentq submit --replace 0", 1), /Add an index/);
+});
+
+story("a stopped attempt gives way to the repair", async ({ ada, ben, titles }) => {
+  await ada(`save One one; ${SUBMIT} --key job; ${requestChanges(0)}`);
+  const stop = await ben("save One one other; agentq submit --key job", 1);
+  const [backup] = /refs\/agentq-discarded\/\w+/.exec(await ben(hintAfter("those changes", stop)));
+  await ben(`echo index >> one; ${SUBMIT}; agentq wait; grep index one; test ! -e other`);
+  await ben(`git cat-file -e ${backup}:other`);
+  assert.deepEqual(titles(), ["One"]);
+});
+
 story("a later cancel or abandon ends a task that was sent back", async ({ ada, ben }) => {
   await ada(`save One one; ${SUBMIT}`);
   await ben(requestChanges(0));

@@ -4,7 +4,7 @@ import { tasksOf } from "../call/tasks.ts";
 import { admit } from "./admit/mod.ts";
 import { RefusalQuestion } from "./admit/refusal-question.ts";
 import { sentBackTicket } from "../../clone/tasks/task.ts";
-import { noteFindingsShown } from "./sharing/objections.ts";
+import { noteFindingsShown } from "./sharing/findings.ts";
 
 export const seekAdmission: typeof admit = async (admission, request) => {
   async function note(objection: unknown): Promise<void> {

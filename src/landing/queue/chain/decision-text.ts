@@ -2,7 +2,7 @@
 import type { Closing, Decision } from "./decisions.ts";
 
 /** A reviewer begins its reason with these words to ask for a repair. Any other reason ends the task. */
-const CHANGES_REQUESTED = "Changes requested:";
+export const CHANGES_REQUESTED = "Changes requested:";
 
 export const requestsChanges = (decision: Decision): boolean =>
   decision.kind !== "approved" && decision.reason?.startsWith(CHANGES_REQUESTED) === true;

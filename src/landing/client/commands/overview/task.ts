@@ -6,6 +6,7 @@ import { assertValidKey } from "../../call/key.ts";
 import type { Call } from "../../call/options.ts";
 import { inQueueOfTicket, withBranchOf } from "../../call/queue-for.ts";
 import type { LandingSession } from "../../call/session.ts";
+import { CHANGES_REQUESTED } from "../../../queue/chain/decision-text.ts";
 import { findResult } from "../../../queue/chain/early.ts";
 import { nullIfGap } from "../../../queue/chain/messages.ts";
 import { documentOfResult } from "../../../reports/documents/documents.ts";
@@ -47,8 +48,14 @@ async function report(
     onBranch: await isOnBranch(context, session, task),
     command: await commandHere(context, session, task),
   };
-  if (await context.report(document) && task.state === "reverted") {
+  if (!await context.report(document)) return document;
+  if (task.state === "reverted") {
     await (await import("../tasks/reverted.ts")).noteRevertShown(context, session, task.ticket);
+  }
+  const clone = context.repositoryOrNull();
+  if (clone?.workTree && task.ended?.reason?.startsWith(CHANGES_REQUESTED)) {
+    const { noteFindingsRead } = await import("../../submission/sharing/findings.ts");
+    noteFindingsRead(clone, task.tickets.find(({ ticket }) => ticket === task.ticket)!);
   }
   return document;
 }

@@ -76,6 +76,8 @@ export const notesSchema = z.object({
   ),
   /** `submit --key` has turned these commits down, because task `number` has that key. */
   refusedKey: z.optional(z.object({ key: z.string(), number: z.int(), commits: z.array(oid) })),
+  /** The tickets whose requested changes `status` has shown here. See sharing/findings.ts. */
+  findingsRead: z.optional(z.array(z.string())),
 });
 
 export type Line = z.infer<typeof lineSchema>;
