@@ -57,8 +57,10 @@ function carsToSearch(failure: Fact, train: Train, source: ProbeSource): readonl
   );
   if (source.probesSuspects && suspects.length > 0) return suspects;
   const cars = upTo(failure, waitingCars(train));
+  // Another machine may begin a retry halfway through the search. It will most likely fail, and show no more.
   const isBeingChecked = train.facts.some((fact) =>
-    !hasFailed(fact) && !isControl(fact) && fact.subject.last === cars.at(-1)?.number
+    !hasFailed(fact) && !isControl(fact) && !(isRetry(fact) && isRunning(fact)) &&
+    fact.subject.last === cars.at(-1)?.number
   );
   return cars.length < 2 || isBeingChecked ? [] : cars;
 }

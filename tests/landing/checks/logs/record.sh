@@ -33,6 +33,22 @@ tool_vitest() {
   record vitest vitest run --globals
 }
 
+# Two packages, of which one fails.
+tool_workspace() {
+  echo "{ \"name\": \"top\", \"packageManager\": \"pnpm@$(pnpm --version)\" }" >package.json
+  echo 'packages: ["packages/*"]' >pnpm-workspace.yaml
+  echo '{ "tasks": { "test": {} } }' >turbo.json
+  for name in api web; do
+    mkdir -p "packages/$name"
+    (cd "packages/$name" && javascript all.test.mjs 'import assert from "node:assert";')
+    echo "{ \"name\": \"@acme/$name\", \"scripts\": { \"test\": \"vitest run --globals\" } }" >"packages/$name/package.json"
+  done
+  sed -i 's/? 5 :/? 4 :/' packages/api/all.test.mjs
+  pnpm install --offline >/dev/null
+  record pnpm-vitest pnpm -r test
+  TURBO_TELEMETRY_DISABLED=1 record turbo-vitest turbo run test --no-update-notifier --log-order=stream
+}
+
 tool_mocha() {
   javascript test.js 'const assert = require("node:assert");'
   record mocha mocha
@@ -94,7 +110,7 @@ tool_cc() {
   LC_ALL=C record cc make -k CFLAGS=-Wall $(seq -f error-%g.o 80 120)
 }
 
-for tool in ${*:-node jest vitest mocha ava pytest go cargo ctest tsc cc}; do
+for tool in ${*:-node jest vitest workspace mocha ava pytest go cargo ctest tsc cc}; do
   project=$(mktemp -d)
   (cd "$project" && "tool_$tool")
   rm -rf "$project"

@@ -39,3 +39,24 @@ for (const runMs of [300, 20_000, 40_000]) {
     assert.deepEqual(starters, ["three"]);
   });
 }
+
+/** The time between the failure of a ticket on the laptop and its retry, after `earlier` has landed the ticket before it. */
+async function pauseBeforeRetry(earlier) {
+  const fleet = createFleet(1, SETTINGS, ["base"], 120_000);
+  const machines = {
+    laptop: fleet.machine("laptop", { runMs: 40_000 }),
+    server: fleet.machine("server", { runMs: 40_000 }),
+  };
+  for (const [who, file] of [...earlier ? [[earlier, "good"]] : [], ["laptop", "bad"]]) {
+    await fleet.run(fleet.submit(who, file));
+    await fleet.run(fleet.wait(who, machines[who], earlier && file === "bad" ? 1 : 0));
+  }
+  const [first, retry] = fleet.started.filter(({ outcome }) => outcome.failed);
+  return retry.startedAt - first.outcome.endedAt;
+}
+
+test("only a machine that is known to be alone retries at once", async () => {
+  assert.ok(await pauseBeforeRetry("laptop") < 1000);
+  assert.ok(await pauseBeforeRetry("server") >= 3000);
+  assert.ok(await pauseBeforeRetry(null) >= 3000);
+});

@@ -1,6 +1,7 @@
 /** Probes of the failed test files, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { nextProbe } from "../../../../src/landing/lander/train/probe-search.ts";
 import { sketchTrain } from "../../../../src/landing/lander/train/sketch.ts";
 import { stageOf } from "../../../../src/landing/lander/train/states.ts";
 import { suspicionOf } from "../../../../src/landing/lander/train/unconfirmed.ts";
@@ -75,6 +76,21 @@ for (
     assert.equal(fleet.started.indexOf(whole[1]), 1 + count);
   });
 }
+
+test("a search goes on while the failed batch is retried, and ends if that passes", async () => {
+  const trains = [];
+  await land({ onTrain: (train) => trains.push(train) });
+  const train = trains.find(({ facts }) => facts.some(({ verdict }) => verdict?.failed));
+  const failure = train.facts.find(({ verdict }) => verdict?.failed);
+  function probeBeside(verdict) {
+    const subject = { ...failure.subject, fresh: true };
+    const retry = { ...failure, id: "retry", machine: "other", local: undefined, subject, verdict };
+    const facts = [...train.facts, retry];
+    return nextProbe({ ...train, facts }, { facts, probes: [], passMs: RUN_MS });
+  }
+  assert.deepEqual(probeBeside(null)?.subject.tests, ["t/a.js"]);
+  assert.equal(probeBeside({ failed: null }), undefined);
+});
 
 test("a good ticket that probes point to still lands", async () => {
   const { reasons } = await land({ probeFails: (files) => files.includes("good1") });
