@@ -22,6 +22,7 @@ import { asBuffer } from "../objects/oid.ts";
 import { isGitlinkMode, isSymlinkMode, MODE } from "../objects/tree.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import { parentOf, type WorkTree } from "../worktree/work-tree.ts";
+import { writeObserver } from "./write-observer.ts";
 
 /** The context for writing files. `attributes` are those of the tree that is being written. */
 export interface FileWriter extends Omit<FileComparison, "timestamp" | "exact"> {
@@ -91,6 +92,7 @@ export async function applyChanges(
     stats.set(path, writeReplacing(writer, after, assertUntouched));
     await pause();
   }
+  writeObserver.getStore()?.(files, changes);
   return stats;
 }
 

@@ -243,3 +243,16 @@ scenario("a task is named by its key or its number, and cancelled with a reason"
     assert.equal((await call("wait", { key: "job", ticket: 0 })).error.code, "usage");
   });
 });
+
+scenario("a tool that brings a lock file says to install again", async () => {
+  const files = { "uv.lock": "1\n", ".gitignore": ".venv\n", "agentq.json": '{"verify":"true"}' };
+  const origin = makeOrigin({ files });
+  const [mine, other] = [makeAgent(origin), makeAgent(origin)];
+  write(mine.dir, ".venv/installed", "");
+  write(other.dir, "uv.lock", "2\n");
+  await run(other, ["submit", "-m", "Update"]);
+  await withServer(mine, [], async (call) => {
+    assert.match((await call("sync")).warnings.join(), /^uv\.lock changed\. Install [^,]*$/);
+    assert.deepEqual((await call("sync")).warnings, []);
+  });
+});

@@ -17,6 +17,8 @@ import type { LandingSession } from "../../call/session.ts";
 import { spell } from "../../../../advice/spell.ts";
 import { isEnabled } from "../../../settings/requires.ts";
 import { holds } from "../../../clone/tasks/holdings.ts";
+import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
+import { installWarnings } from "../../call/lock-files.ts";
 import type { Task } from "../../../clone/tasks/task.ts";
 import { lastSeenTip, trackedBy } from "../../../clone/working-copy/switch/lines.ts";
 
@@ -31,6 +33,28 @@ export async function updateClone(
 ): Promise<void> {
   if (context.repositoryOrNull() === null || landed === null || method === undefined) return;
   await move(context, origin, queue.names.branchName, candidate, landed);
+}
+
+/** What {@link updateClone} is going to warn of, for the result that is reported before it. */
+export async function warningsOfUpdate(
+  context: Context,
+  { queue }: LandingSession,
+  { candidate, landed, method }: ResultDocument,
+): Promise<string[]> {
+  const clone = context.repositoryOrNull();
+  if (clone === null || landed === null || method === undefined) return [];
+  try {
+    if (!isAt(clone, candidate, context.remote, `refs/heads/${queue.names.branchName}`)) return [];
+    if (!clone.objects.has(landed) || !branchConfigAt(clone.objects, landed).updateClone) return [];
+    const paths = await changedPaths(clone, candidate, landed);
+    const warnings = installWarnings(openWorkTree(clone.workTree!), paths);
+    return warnings.length > 0 && uncommittedChanges(clone, { limit: 1 }).length === 0
+      ? warnings
+      : [];
+  } catch (error) {
+    if (!isAgentqError(error)) throw error;
+    return [];
+  }
 }
 
 /** A worktree may have left one of its tasks, as after a repair. If all that it holds has landed, it gets that task too. */
@@ -77,11 +101,8 @@ async function move(
     const { moveHead } = await import("../../../clone/working-copy/rebuild/rebuild.ts");
     const warnings = await withLazyFetch(() => moveHead(repository, candidate, landed), fetch);
     for (const warning of warnings) progress.warn(warning);
-    const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
-    const { treePaths } = await import("../../../../merge/tree-paths.ts");
     // An agent that saves its older copy of such a file would delete a colleague's lines.
-    const paths = treePaths(objects).differences(treeOf(candidate), treeOf(landed))
-      .map(({ path }) => path).sort();
+    const paths = await changedPaths(repository, candidate, landed);
     if (paths.length > 0) {
       progress.line(`Updated your files from ${branch}: ${listPaths(paths, { limit: 20 })}`);
     }
@@ -93,6 +114,12 @@ async function move(
         `To catch up, run ${spell("sync")}`,
     );
   }
+}
+
+async function changedPaths({ objects }: Repository, from: Oid, to: Oid): Promise<string[]> {
+  const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
+  const { treePaths } = await import("../../../../merge/tree-paths.ts");
+  return treePaths(objects).differences(treeOf(from), treeOf(to)).map(({ path }) => path).sort();
 }
 
 /** Finishes or undoes the move of a call that was killed. Git would trip over its locks, and mix up HEAD and the files. */

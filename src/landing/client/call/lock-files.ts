@@ -1,0 +1,58 @@
+/** Notices that a call has replaced a lock file beside an installation, which is then out of date. */
+import { posix } from "node:path";
+import type { WriteObserver } from "../../../git/merge-state/write-observer.ts";
+import { listPaths } from "../../../git/paths/path-quote.ts";
+import type { WorkTree } from "../../../git/worktree/work-tree.ts";
+import type { Context } from "./context.ts";
+
+/** The folder that each lock file fills. Go and Cargo fetch what they lack, and Bundler says what to run. */
+const INSTALLED_IN: ReadonlyMap<string, string> = new Map([
+  ["package-lock.json", "node_modules"],
+  ["npm-shrinkwrap.json", "node_modules"],
+  ["pnpm-lock.yaml", "node_modules"],
+  ["yarn.lock", "node_modules"],
+  ["bun.lock", "node_modules"],
+  ["composer.lock", "vendor"],
+  ["poetry.lock", ".venv"],
+  ["pdm.lock", ".venv"],
+  ["uv.lock", ".venv"],
+]);
+
+/** The warning for these changed paths, if a lock file beside an installation is among them. */
+export function installWarnings(files: WorkTree, paths: readonly string[]): string[] {
+  const stale = paths.filter((path) => {
+    const folder = INSTALLED_IN.get(posix.basename(path));
+    return folder && files.glance(path) && files.glance(posix.join(posix.dirname(path), folder));
+  });
+  const advice = "Install the dependencies again before you build or test in this worktree.";
+  return stale.length === 0 ? [] : [`${listPaths(stale.sort())} changed. ${advice}`];
+}
+
+/** `complete` adds the warning to a document, and prints it unless the caller has had it. */
+export function watchLockFiles(
+  { repositoryOrNull, progress }: Context,
+): { onWritten: WriteObserver; complete<D>(document: D): D } {
+  // A repair may replace a file and bring it back, so only its first and last versions count.
+  const versions = new Map<string, { first?: string | undefined; last?: string | undefined }>();
+  let told: string[] = [];
+  let workTree: WorkTree | undefined;
+  return {
+    onWritten(files, changes) {
+      // A repair may merge in a scratch worktree.
+      if (files.root !== repositoryOrNull()?.workTree) return;
+      workTree = files;
+      for (const { path, before, after } of changes) {
+        versions.set(path, { first: before?.oid, ...versions.get(path), last: after?.oid });
+      }
+    },
+    complete(document) {
+      const { warnings = [] } = (document ?? {}) as { warnings?: string[] };
+      const paths = [...versions].flatMap(([path, { first, last }]) => first === last ? [] : path);
+      const added = workTree ? installWarnings(workTree, paths) : [];
+      const all = [...new Set([...warnings, ...added])];
+      for (const text of added) if (!told.includes(text)) progress.warn(text);
+      told = all;
+      return added.length === 0 ? document : { ...document, warnings: all };
+    },
+  };
+}
