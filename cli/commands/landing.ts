@@ -93,13 +93,21 @@ export const flush: CommandModule = command(async ({ context, client, flags, opt
 });
 
 export const cancel: CommandModule = command(async ({ client, args, options, print, describe }) => {
-  const document = await client.cancel(ticketOrTask(args[0]), options);
+  let needsChanges = false;
+  const document = await client.cancel(ticketOrTask(args[0]), {
+    ...options,
+    onResult: (_, details) => void (needsChanges = details.needsChanges === true),
+  });
   if (document.schema === "agentq.result/1") {
     print(document, () => `too late: the ticket already has a result\n${describe(document)}`);
     return document.reason === "cancelled" ? 0 : 1;
   }
   const { ticket, number, cancelled, decision } = document;
   const name = taskOrTicketName(number, ticket);
+  if (needsChanges) {
+    print(document, () => `You have requested changes to ${name}. It stays open for a repair.`);
+    return 0;
+  }
   if (decision) {
     print(
       document,

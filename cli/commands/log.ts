@@ -1,4 +1,5 @@
 /** `agentq log` */
+import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import { isatty } from "node:tty";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command, type Run } from "../client-command.ts";
@@ -57,13 +58,16 @@ async function listResults(call: Run): Promise<void> {
   // The table's columns are aligned, so it is printed when all results have arrived.
   const isTable = (long || flags.open) && !context.json && !flags.follow;
   let all = 0;
-  const results = await client.log({
+  const results: ResultDocument[] = [];
+  await client.log({
     ...options,
     long,
     namesTask: !context.json && !isTable,
-    onResult: (result, { total = 0, namesTask }) => {
+    onResult: (result, { total = 0, namesTask, needsChanges }) => {
       all = total;
-      return isTable || print(result, () => describeLine(result, namesTask));
+      const shown = needsChanges ? { ...result, reason: "changes requested" } : result;
+      if (!flags.follow) results.push(shown);
+      return isTable || print(result, () => describeLine(shown, namesTask));
     },
   });
   if (isTable && isatty(1)) {

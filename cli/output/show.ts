@@ -11,6 +11,8 @@ import {
   describeProcess,
   HOST,
   hostOfMachine,
+  REASONS,
+  requestsChanges,
   splitReport,
   wordForReason,
 } from "../../src/landing/client/commands/presentation.ts";
@@ -26,7 +28,8 @@ export function describeTicket(shown: ShowDocument): string {
   const undone = shown.result?.undone;
   const first = stateOfTicket(shown);
   const later = undone?.how ?? shown.decision?.kind;
-  const state = later ? `${first}, then ${later}` : first;
+  const history = later ? `${first}, then ${later}` : first;
+  const state = needsChanges(shown) ? "changes requested" : history;
   const fields: [string, string | null][] = [
     ["built on", shown.parent === undefined ? null : `task ${shown.parent}`],
     ["overrides", shown.overrides?.join(" ") ?? null],
@@ -62,6 +65,12 @@ export function describeTicket(shown: ShowDocument): string {
     (shown.result ? `\n${describeResult(withoutOutdated(shown, shown.result))}` : "");
 }
 
+/** Until the ticket has a result, only its task knows of the request. */
+const needsChanges = ({ ticket, decision, taskStatus: task }: ShowDocument): boolean =>
+  decision
+    ? requestsChanges(decision)
+    : task?.ticket === ticket && task.reason === "declined" && task.state !== "cancelled";
+
 function stateOfTicket({ result, state, checking }: ShowDocument): string {
   if (result) return wordForReason(result.reason);
   if (state === "cancelled") return state;
@@ -73,9 +82,11 @@ function describeItsTask({ taskStatus: task, checking, latest, result }: ShowDoc
   if (task === undefined) return [];
   const attempts = task.tickets.length === 1
     ? []
-    : task.tickets.map(({ ticket, state, repairedBy }) =>
-      escapeLine(`  ticket ${ticket}: ${state}${repairedBy ? `, from ${repairedBy}` : ""}`)
-    );
+    : task.tickets.map(({ ticket, state, repairedBy }) => {
+      // A request for changes takes a ticket out of the queue, and keeps its task.
+      const word = state === "cancelled" && task.state !== "cancelled" ? "withdrawn" : state;
+      return escapeLine(`  ticket ${ticket}: ${word}${repairedBy ? `, from ${repairedBy}` : ""}`);
+    });
   const state = checking ? "checking" : latest?.undone ?? result?.undone?.how;
   return [describeFate(task, state), ...remarksOn(task), ...attempts];
 }
@@ -87,6 +98,10 @@ function withoutOutdated(
 ): ResultDocument {
   if (result.outcome !== "refused") return result;
   const { body } = splitReport(result);
+  if (decision && requestsChanges(decision)) {
+    const report = result.reason === REASONS.cancelled ? "" : body;
+    return { ...result, decision, report, broken: undefined, command: undefined };
+  }
   if (latest || decision) return { ...result, report: body, broken: undefined, command: undefined };
   return result;
 }

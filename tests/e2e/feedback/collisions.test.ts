@@ -12,7 +12,7 @@ story("a refusal names the task that removed a file", async ({ ada, ben, server,
   await ben(enter);
   await ada("mv old.h new.h; agentq submit -m Rename; save Other other; agentq submit");
   const text = await ben(`${enter}; echo '#include "old.h"' > use.c; agentq submit -m Use`, 1);
-  assert.match(text, /Meanwhile task 1 "Rename" removed old\.h\.\n/);
+  assert.match(text, /verify command failed\n {2}Meanwhile task 1 "Rename" removed old\.h\.\n/);
   const { results: [result] } = JSON.parse(await ben(`${enter}; agentq wait --json --quiet`, 1));
   assert.deepEqual([result.blame, result.changedMeanwhile], ["ticket", [
     { path: "old.h", how: "removed", task: 1, ticket: 1, title: "Rename", hasLanded: true },
@@ -124,4 +124,16 @@ story("a change that undoes a landing by hand is asked to confirm that", async (
   assert.match(text, /This change undoes the work of ticket 0/);
   await ada(hintAfter("If this is intended", text));
   assert.deepEqual(files(), ["note"]);
+});
+
+story("reopen names the generated files among the conflicts", async ({ ada, ben }) => {
+  const rule = '"regenerate": [{"paths": ["/copy"], "run": "cp one copy"}]';
+  await ada(`sed -i '1s|{|{${rule},|' agentq.json; save Files one copy; git push -q`);
+  await ben("git pull -q");
+  await ada("save First one copy; agentq submit");
+  await ben("save Second one copy; agentq submit", 1);
+  const text = await ben("agentq reopen 1");
+  assert.match(text, /Do not edit copy: `agentq commit` regenerates it with `cp one copy`/);
+  await ben("sed -i '/^[<=>]/d' one; agentq commit; cmp one copy");
+  await ben(`${hintAfter("Then run", text)}; agentq wait`);
 });

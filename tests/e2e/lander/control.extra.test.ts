@@ -109,7 +109,7 @@ scenario("submit and wait report a cancellation while the queue is paused", asyn
   assert.equal((await run(other, ["cancel", "0"])).status, 0);
   const { status, json, stderr } = await waiting.done;
   assert.deepEqual([status, json.outcome, json.reason], [1, "refused", "cancelled"]);
-  assert.match(stderr, /ticket 0 is cancelled; the result is recorded when it reaches the front/);
+  assert.match(stderr, /ticket 0 will not land; the result is recorded when it reaches the front/);
   const waited = await runJson(other, ["wait", "0", "--wait-timeout", "1"], 1);
   assert.deepEqual([waited.outcome, waited.reason], ["refused", "cancelled"]);
   await run(other, ["resume"]);

@@ -41,6 +41,18 @@ story(
   },
 );
 
+story("no command calls a request for changes a cancel", async ({ ada, ben }) => {
+  await ada("save One one; agentq submit --no-wait");
+  const before = await ben(`${requestChanges(0)}; agentq show 0; agentq status; agentq status 0`);
+  const waited = await ada("agentq wait", 1);
+  assert.match(waited, /ben .* requested changes to task 0: Add an index/);
+  const refused = await ada("agentq submit", 1);
+  const after = await ada(`agentq show 0; agentq log; agentq log --long; agentq log --open
+    agentq reopen 0; echo index >> one; agentq submit; agentq show 1`);
+  assert.doesNotMatch(before + waited + refused + after, /cancelled|gave up|given up/i);
+  assert.equal((await ben.json("show 0")).result.reason, "cancelled");
+});
+
 story("a task that was sent back does not land unchanged", async ({ ada, ben, titles }) => {
   await ada(`save One one; ${SUBMIT}`);
   await ben(requestChanges(0));

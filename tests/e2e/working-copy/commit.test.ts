@@ -144,6 +144,18 @@ scenario(
   },
 );
 
+scenario("a hook that objects to the branch or the message has a way on", async () => {
+  const agent = await cloned(makeOrigin());
+  agent.env.PATH = process.env.PATH!;
+  write(agent.dir, "x", "1\n");
+  hook(agent, "pre-commit", "! git symbolic-ref -q HEAD");
+  hook(agent, "commit-msg", 'grep -q ^feat: "$1"');
+  const { error } = await runJson(agent, ["submit", "-m", "x"], 1);
+  git(agent.dir, .../run: git (.*)$/.exec(error.hint)![1]!.split(" "));
+  assert.match((await runJson(agent, ["submit", "-m", "x"], 1)).error.hint, /another with -m/);
+  assert.equal((await runJson(agent, ["submit", "-m", "feat: x"])).outcome, "landed");
+});
+
 scenario("a failed hook's error names the files that it changed, and no others", async () => {
   const agent = await cloned(makeOrigin({ files: { old: "1\n", toc: "1\n" } }));
   agent.env.PATH = process.env.PATH!;

@@ -50,10 +50,14 @@ const CASES = [
     { facts: [{ ...failed, subject: run(0, 2).subject }, run(0, 1)] },
     "task 2 was in a failed run, and waits while agentq finds which change broke it; task 4 waits while agentq finds which change broke a check",
   ],
+  [
+    { facts: [{ ...failed, subject: run(2, 2).subject }, run(0, 1)], states: { 2: { state: "suspect" } } },
+    "task 2 may have broken a check, and waits for a run that settles it; task 4 waits while agentq finds which change broke a check",
+  ],
   [{ probes: [probe(EARLY)] }, "tasks 2 and 4 wait for a quick run of the tests that changed or failed lately"],
   [
     { probes: [probe("x")], states: { 2: { state: "suspect", guess: { basis: "probed", failure: failed } } } },
-    "task 2 may have broken a.test.ts, and waits for a run that settles it; task 4 waits while agentq finds which change broke a check",
+    "task 2 has failed twice in a.test.ts, and will probably be refused; task 4 waits while agentq finds which change broke a check",
   ],
 ];
 

@@ -36,6 +36,8 @@ export interface ResultDetails {
   readonly total?: number;
   /** For `log`: the settings allow a line to end with the task and its title. */
   readonly namesTask?: boolean;
+  /** For `cancel` and `log`: the ticket has ended with a request for changes, so its task stays open. */
+  readonly needsChanges?: boolean;
   /** The branch that a result is for. */
   readonly branch?: string;
   /** Everything that the document was computed from, or null if that is unknown. */

@@ -4,7 +4,8 @@ import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import { whichBranch } from "../call/branch.ts";
 import { inQueueOfTicket } from "../call/queue-for.ts";
-import { type Call, text } from "../call/options.ts";
+import { requestsChanges } from "../../queue/chain/decision-text.ts";
+import { type Call, type ResultDetails, text } from "../call/options.ts";
 import { type LandingSession, warnOfWeave } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
 import { numberOf } from "../../queue/chain/chain.ts";
@@ -41,6 +42,7 @@ export { cancelIn };
 export const OPTIONS = z.object({ reason: z.optional(text) });
 
 type Document = CancelDocument | ResultDocument;
+type Outcome = Document & Pick<ResultDetails, "needsChanges">;
 
 export async function run(
   context: Call<Document>,
@@ -64,11 +66,11 @@ async function cancel(
   const needsLedger = mayBeShared(session.snapshot) || session.snapshot.claimsHead !== undefined;
   const task = needsLedger ? await taskOfTicket(context, session, ticket) : undefined;
   const isWithdrawn = task?.claim?.withdrawn.includes(ticket) && task.last.ticket === ticket;
-  const outcome = task && (task.row.shared || isWithdrawn)
+  const { needsChanges = false, ...outcome }: Outcome = task && (task.row.shared || isWithdrawn)
     ? await cancelTask(context, session, task, reason)
     : await cancelTicket(context, session, ticket, reason);
   const document = task?.row.shared ? { ...outcome, number: task.number } : outcome;
-  await context.report(document);
+  await context.report(document, { needsChanges });
   return document;
 }
 
@@ -120,7 +122,7 @@ async function cancelTask(
   session: LandingSession,
   task: SharedTask,
   reason: string | null,
-): Promise<Document> {
+): Promise<Outcome> {
   const { ticket, candidate, reason: outcome } = task.last;
   if (task.carrier !== undefined) {
     await assertNotReplaced(session.queue, session.snapshot, ticket, context.signal);
@@ -147,7 +149,8 @@ async function cancelTask(
     }
   }
   const isWaiting = outcome === REASONS.cancelled;
-  return { schema: "agentq.cancel/1", ticket, cancelled: true, ...(!isWaiting && { decision }) };
+  const facts = { needsChanges: requestsChanges(decision), ...(!isWaiting && { decision }) };
+  return { schema: "agentq.cancel/1", ticket, cancelled: true, ...facts };
 }
 
 async function cancelNewest(

@@ -43,6 +43,14 @@ const INDEX_PREFIX = "index.hooks-";
 /** How much of a failed hook's output the error carries. */
 const OUTPUT_CHARACTERS = 4000;
 
+/** No edit satisfies a hook that objects to the message or to the branch. Undefined stands for the usual hint. */
+function hintFor(hook: string, repository: Repository): string | undefined {
+  const fix = "Fix what the hook reports, and repeat the command.";
+  if (hook !== "pre-commit") return `${fix} If it objects to the message, give another with -m.`;
+  if (repository.head().branch === null) return undefined;
+  return `${fix} Only if it forbids commits on this branch, first run: git switch --detach`;
+}
+
 export function commitHooks(
   repository: Repository,
   workTree: string,
@@ -75,6 +83,7 @@ export function commitHooks(
       const how = exit === null ? `was killed by ${killedBy}` : `exited with status ${exit}`;
       const output = new TextDecoder().decode(tail).slice(-OUTPUT_CHARACTERS);
       throw new AgentqError("hook-failed", `The ${name} hook ${how}. Nothing was committed.`, {
+        hint: hintFor(name, repository),
         details: { hook: name, exit, output },
       });
     }

@@ -100,10 +100,7 @@ export async function regenerateAndCommit(
   }
   refuseGitOperation(repository);
   refuseReadOnly(repository);
-  // Git may have started a merge with anyone's commit, whose commands must not run here.
-  const settings = isRebuilding(repository, tip) || isOnBranch(repository, tip, options)
-    ? tip
-    : head;
+  const settings = settingsOfMerge(repository, tip, options);
   const job = await openJob(repository, origin, { tip, settings }, options);
   const conflicts = await job.fetching(() => awaitingGenerator(job, head));
   if (conflicts.length === 0) return await conclude();
@@ -111,6 +108,25 @@ export async function regenerateAndCommit(
     { ...job, conflicts, commitsAll: true },
     ({ warnings }) => conclude(warnings),
   );
+}
+
+/** Git may have started a merge with anyone's commit, whose commands must not run here. */
+const settingsOfMerge = (repository: Repository, tip: Oid, options: CommitOptions): Oid =>
+  isRebuilding(repository, tip) || isOnBranch(repository, tip, options)
+    ? tip
+    : repository.head().oid!;
+
+/** How to resolve the generated files among the conflicts of the merge in progress. Null if there are none. */
+export async function adviceOnGenerated(
+  repository: Repository,
+  origin: () => Promise<Origin>,
+  options: CommitOptions,
+): Promise<string | null> {
+  const [tip] = readMergeHeads(repository.gitDir);
+  if (tip === undefined) return null;
+  const settings = settingsOfMerge(repository, tip, options);
+  const { conflicts, config } = await openJob(repository, origin, { tip, settings }, options);
+  return regenerationAdvice(conflicts.map(({ path }) => path), generatorLookup(config));
 }
 
 /**

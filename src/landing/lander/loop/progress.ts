@@ -18,7 +18,7 @@ const waitingBefore = ({ next, early = [] }: Snapshot, end: number): number =>
 
 export function describeTurn(turn: Turn, snapshot: Snapshot, ticket: number | null): string | null {
   if (isCancelled(snapshot, ticket)) {
-    return `ticket ${ticket} is cancelled; the result is recorded when it reaches the front of the queue`;
+    return `ticket ${ticket} will not land; the result is recorded when it reaches the front of the queue`;
   }
   const ahead = waitingBefore(snapshot, ticket ?? snapshot.next + snapshot.unacked);
   const waiting = ticket === null

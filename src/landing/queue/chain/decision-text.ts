@@ -1,5 +1,6 @@
 /** Words the decisions on refused tickets. */
 import type { Closing, Decision } from "./decisions.ts";
+import { taskOrTicketName } from "./task-names.ts";
 
 /** A reviewer begins its reason with these words to ask for a repair. Any other reason ends the task. */
 export const CHANGES_REQUESTED = "Changes requested:";
@@ -8,7 +9,12 @@ export const requestsChanges = (decision: Decision): boolean =>
   decision.kind !== "approved" && decision.reason?.startsWith(CHANGES_REQUESTED) === true;
 
 /** A sentence such as `Ann declined ticket 4: not before the release`. */
-export function describeClosing({ ticket, kind, by, reason }: Closing): string {
+export function describeClosing(closing: Closing, task?: number): string {
+  const { ticket, kind, by, reason } = closing;
+  if (requestsChanges(closing)) {
+    const changes = reason!.slice(CHANGES_REQUESTED.length);
+    return `${by} requested changes to ${taskOrTicketName(task, ticket)}:${changes}`;
+  }
   const verb = kind === "declined" ? "declined" : "gave up";
   return `${by} ${verb} ticket ${ticket}${reason === null ? "." : `: ${reason}`}`;
 }

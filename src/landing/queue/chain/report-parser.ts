@@ -33,8 +33,14 @@ const SYNC_STEP = /\nRun .*, which rebuilds your own commits on the branch\. The
 export const withoutWaysOut = (report: string): string => report.replace(WAYS_OUT, "");
 
 /** Removes the steps that work only where the refused commit is checked out. */
-export const withoutLocalSteps = ({ reason, report }: Report): string =>
-  reason === REASONS.merge ? report.replace(MERGE_STEPS, "$1.") : report.replace(SYNC_STEP, "");
+export function withoutLocalSteps({ reason, report }: Report, isReopened = false): string {
+  if (reason !== REASONS.merge) return report.replace(SYNC_STEP, "");
+  return report.replace(
+    MERGE_STEPS,
+    (_, edit: string) =>
+      isReopened ? `Reopen the task, ${edit.toLowerCase()}, and submit again.` : `${edit}.`,
+  );
+}
 
 /** The line of a landing's report which says that its checks did not run again, if there is one. */
 export const reusedPassIn = (report: string): string[] =>

@@ -94,7 +94,7 @@ scenario("a background submit returns while its check runs, and wait uses that r
   const { stdout } = await run(ada, ["submit", "-m", "One", "--background"]);
   assert.match(
     stdout,
-    /is queued\n {2}This is task t1\. Work on, and before you finish, run agentq wait\n$/,
+    /is queued\n {2}This is task t1\. Start your next task\. When you have none left, run: agentq wait --wait-timeout 600\n$/,
   );
   await until("the check", () => textOf(signals, "runs") !== null);
   edit(signals, { go: "" });

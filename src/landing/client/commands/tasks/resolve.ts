@@ -22,7 +22,7 @@ import {
 import { readNotes, type Resolving } from "../../../clone/working-copy/switch/notes.ts";
 import { mergeWithTicket, unsettledBase } from "../../../clone/working-copy/ticket-merge.ts";
 import { detourFor, leftBehind } from "./detour.ts";
-import { about, nextSubmit, type Outcome, RESOLVE } from "./document.ts";
+import { about, exceptGenerated, nextSubmit, type Outcome, RESOLVE } from "./document.ts";
 import { ANY_BRANCH } from "./find.ts";
 import { endRepairs, openTaskQueue } from "./withdraw.ts";
 import { isAtOrAbove, lazily, moveTo, openWorktree } from "./worktree.ts";
@@ -139,13 +139,14 @@ export async function resolveWith(
       progress.warn(text);
     }
   }
+  const resolve = await exceptGenerated(context, RESOLVE);
   const advice = isRepair
     ? `Your files now have the changes of ${await namesOfRivals(context, session, links)} too. ` +
       `${
-        merge.clean ? "" : `${RESOLVE} `
+        merge.clean ? "" : `${resolve} `
       }Adapt the lines that use what was renamed, changed or removed. ` +
       "Add no other work, because this repair is used only if those changes land."
-    : `${RESOLVE} Add no other work, because this resolution is used only if ${rival} lands. Your task can land either way.`;
+    : `${resolve} Add no other work, because this resolution is used only if ${rival} lands. Your task can land either way.`;
   const abort = spell("reopen", { abort: true }, ANY_BRANCH);
   const hint = `${advice} Then run ${nextSubmit()}\n` +
     `To go back without a ${isRepair ? "repair" : "resolution"}, run ${abort}`;

@@ -38,7 +38,7 @@ export async function withDecision(
       ...document,
       reason: reason === REASONS.cancelled ? reason : decision.kind,
       decision,
-      report: `${describeClosing(decision)}\nTo make those changes, run ${reopen}`,
+      report: `${describeClosing(decision, document.number)}\nTo make those changes, run ${reopen}`,
       command: reopen,
     };
   }

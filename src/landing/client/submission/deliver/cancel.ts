@@ -111,7 +111,9 @@ export async function cancelIfClosed(
   await closeTicket(queue, snapshot, { ...closing, ticket, candidate }, signal);
   throw new AgentqError(
     "task-cancelled",
-    `task ${follows.first} was cancelled: ${describeClosing(closing)}`,
+    requestsChanges(closing)
+      ? describeClosing(closing, follows.first)
+      : `task ${follows.first} was cancelled: ${describeClosing(closing)}`,
   );
 }
 
