@@ -23,7 +23,7 @@ NEXT: To resolve it now, so that your task can land whether or not task 0 does, 
     const { number, command } = await ada.json("submit --background --jobs 0");
     assert.deepEqual([number, command], [2, "agentq reopen 1 --with 0"]);
     assert.equal(hintAfter("To resolve", await ada("agentq wait --wait-timeout 600", 3)), command);
-    assert.match(await ada(`${command}; sed -i '/^[<=>]/d' list; ${BACKGROUND}`), /Work on/);
+    assert.match(await ada(`${command}; sed -i '/^[<=>]/d' list; ${BACKGROUND}`), /Start your next task/);
     await ada("agentq wait");
     assert.deepEqual(titles(), ["Login", "Visits", "Notes"]);
   }));
@@ -40,7 +40,7 @@ test("the offers take two requests, and an origin that hangs does not keep the s
   withWorld(async ({ ada, ben, server }) => {
     const afterPush = () => server.log.slice(server.log.findLastIndex(isPush) + 1);
     for (const name of ["a", "b", "c"]) await ben(`save ${name} ${name}; ${SUBMIT}`);
-    assert.match(await ada(`save One one; ${BACKGROUND}`), /Work on/);
+    assert.match(await ada(`save One one; ${BACKGROUND}`), /Start your next task/);
     assert.ok(afterPush().length <= 2, `${afterPush().length} requests`);
 
     await ben(`save Login list; ${SUBMIT}`);
@@ -49,7 +49,7 @@ test("the offers take two requests, and an origin that hangs does not keep the s
     const { status, text } = await ada.start(`save Visits list; ${BACKGROUND}`).done;
     server.intercept = null;
     assert.deepEqual([status, afterPush().length], [0, 1], text);
-    assert.match(text, /Work on/);
+    assert.match(text, /Start your next task/);
     assert.doesNotMatch(text, /s so far/);
   }));
 

@@ -73,7 +73,7 @@ test("the next background submit offers the repair, also on top of a waiting tas
     await until("the narrowed failure", async () => FAILED_TWICE.test(await ada("agentq status")));
     const text = await ada("save Notes notes; agentq submit --background --jobs 0");
     assert.match(text, FAILED_TWICE);
-    assert.doesNotMatch(text, /Work on/);
+    assert.doesNotMatch(text, /Start your next task/);
     const command = hintAfter("\nNEXT: To repair task 2 now", text);
     assert.equal(command, "agentq reopen 2 --with 1");
     await ada(`${command}; grep trim lib.c; sed -i s/strip/trim/g use.c; ${SUBMIT}`);

@@ -121,7 +121,7 @@ scenario("a modify/delete conflict has one set of instructions, which fits it", 
   git(agent.dir, "rm", "-q", "list");
   git(agent.dir, "commit", "-qm", "Delete the list");
   const { stdout, stderr } = await run(agent, ["submit"]);
-  assert.match(stdout, /Keep or delete each file that one side deleted/);
+  assert.match(stdout, /keep or delete each file that one side deleted/i);
   assert.equal((stdout + stderr).match(/agentq commit/g)?.length, 1);
 });
 

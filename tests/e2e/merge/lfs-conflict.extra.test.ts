@@ -24,7 +24,7 @@ scenario("a conflict in an LFS file has no markers, and a new version resolves i
     const { report } = await runJson(b, ["submit"], 1);
     assert.equal(logoOf(b), "a round one\n");
     assert.match(report, /logo\.bin \(binary\)/);
-    assert.match(report, /Replace each binary file with the right version/);
+    assert.match(report, /replace each binary file with the right version/i);
     assert.doesNotMatch(report, /both sides' changes/);
     const untouched = await runJson(b, ["submit", "-m", "Merge"], 1);
     assert.equal(untouched.error.code, "conflict-unresolved");
