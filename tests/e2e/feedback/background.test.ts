@@ -23,7 +23,10 @@ NEXT: To resolve it now, so that your task can land whether or not task 0 does, 
     const { number, command } = await ada.json("submit --background --jobs 0");
     assert.deepEqual([number, command], [2, "agentq reopen 1 --with 0"]);
     assert.equal(hintAfter("To resolve", await ada("agentq wait --wait-timeout 600", 3)), command);
-    assert.match(await ada(`${command}; sed -i '/^[<=>]/d' list; ${BACKGROUND}`), /Start your next task/);
+    assert.match(
+      await ada(`${command}; sed -i '/^[<=>]/d' list; ${BACKGROUND}`),
+      /Start your next task/,
+    );
     await ada("agentq wait");
     assert.deepEqual(titles(), ["Login", "Visits", "Notes"]);
   }));
