@@ -37,7 +37,7 @@ export function planComparisons(project: Project, packages: readonly Checked[]):
         continue;
       }
       regenerate.push({
-        paths: comparedPaths.map((path) => patternFromTop(path, "").slice(0, -1)),
+        paths: comparedPaths.map((path) => patternFromTop(path, "")),
         run: checkCommand({ found, commands: commands.slice(0, index + 1).filter(isBuild) }),
         compare: true,
       });
