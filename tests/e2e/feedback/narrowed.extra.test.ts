@@ -56,7 +56,9 @@ test("wait shows the failure of a later task, and its one step repairs it", () =
     const text = await ada(WAIT, 3);
     assert.match(text, FAILED_TWICE);
     assert.doesNotMatch(text, /keep waiting|act only if/);
-    assert.equal(text.match(/has failed twice/g).length, 1, text);
+    assert.equal(text.match(/has failed twice \(output/g).length, 1, text);
+    assert.match(text, /task 3 has failed twice, and will probably be refused/);
+    assert.doesNotMatch(text + await ada("agentq status"), /may have broken|may still land/);
     assert.match(await ada("agentq status"), FAILED_TWICE);
     await ada(hintAfter("To repair task 3 now", text));
     await ada(`echo 'int use;' > use.c; ${SUBMIT}`);
