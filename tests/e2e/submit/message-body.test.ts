@@ -39,7 +39,10 @@ scenario("the command of a hint, which has no -m, keeps the body", async () => {
 });
 
 for (
-  const [amend, body] of [[["-m", "Add sorting\n\nCloses #21"], "#21"], [["--no-edit"], "#12"]]
+  const [amend, body] of [[["-m", "Add sorting\n\nCloses #21"], "#21"], [
+    ["--no-edit", "--signoff"],
+    "#12",
+  ]]
 ) {
   scenario(`after commit --amend ${amend[0]}, the landing closes ${body}`, async () => {
     const { agent, landed } = project();

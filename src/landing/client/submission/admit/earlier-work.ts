@@ -264,17 +264,22 @@ function isReworded(clone: Repository, { task, form }: Related, commits: readonl
     !subjectsOf(clone, commits).includes(task.title);
 }
 
-/** Whether a rewrite has replaced the message of one of the task's commits. */
+/** Whether a rewrite has replaced a message of the task's commits with a new one. A sign-off makes none new. */
 function hasNewMessage(
   clone: Repository,
   { task, form }: Related,
   commits: readonly Oid[],
 ): boolean {
-  const messageOf = (oid: Oid): string =>
-    orElse("", () => summaryOf(clone.objects, oid).message.trim());
-  const messages = commits.map(messageOf);
-  return REWRITTEN.includes(form) &&
-    task.commits.some((oid) => !isMerge(clone, oid) && !messages.includes(messageOf(oid)));
+  if (!REWRITTEN.includes(form)) return false;
+  const messagesOf = (oids: readonly Oid[]): string[] =>
+    oids.filter((oid) => !isMerge(clone, oid)).map((oid) =>
+      orElse(
+        "",
+        () => summaryOf(clone.objects, oid).message.replace(/^[\w-]+-by: .*/gim, "").trim(),
+      )
+    );
+  const [before, now] = [messagesOf(task.commits), messagesOf(commits)];
+  return before.some((one) => !now.includes(one)) && now.some((one) => !before.includes(one));
 }
 
 /** A ticket stays if the candidate only adds a merge to it. */
