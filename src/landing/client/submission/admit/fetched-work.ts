@@ -116,6 +116,7 @@ function question(
     include: shortIds([...request.includes ?? [], ...newestOf(clone, commits)]),
   });
   // The user's own commits may be the first half of the task, unless they are on the origin's HEAD.
+  // Agents often share one identity, so neither answer is safe to obey then.
   const published = lastSeenTip(clone, context.remote, session!.queue.defaultBranch!.head);
   const others = commits.filter((oid) =>
     published && contains(context, published, oid) || !isByUser(clone, oid) && !isMerge(clone, oid)
@@ -138,7 +139,7 @@ function question(
       `Only if the user wants those commits published on ${place.branch}, run: ${include}`,
     ]
     : [
-      `You are their author. If they are part of your task, run: ${include}`,
+      `Only if those commits, which have your email address, are part of your task, run: ${include}`,
       `Only if they are another task's, ${alone}`,
     ];
   return new AgentqError("other-branch", message.join("\n  "), {

@@ -251,6 +251,8 @@ function question(
   const ofBases = bases.slice(0, MAX_NAMED);
   // Where the settings name a branch, only the user may choose another.
   const isNamed = Boolean(session!.queue.defaultBranch?.namedBy);
+  // Commits with the user's address may be its own, or those of an agent with the same identity.
+  const condition = setAside && !isForeign ? "Only if" : "If";
   const hint = [
     ...isNamed
       ? []
@@ -261,8 +263,8 @@ function question(
     ...method === null
       ? [`Only if the user wants those commits on ${place.branch}, run: ${command}`]
       : [
-        `If those commits belong on ${place.branch}, land them as a merge: ${command}`,
-        `If the branches will never be merged again, ${method} them: ${flattenCommand}`,
+        `${condition} those commits belong on ${place.branch}, land them as a merge: ${command}`,
+        `${condition} the branches will never be merged again, ${method} them: ${flattenCommand}`,
       ],
     ...isNamed
       ? ofBases.map((base) =>
