@@ -259,6 +259,40 @@ test("a release binds no worktree to main, and sync leaves the local main alone"
     assert.ok(filesOf(origin, "dev").includes("three"));
   }));
 
+test("hotfixes that git began stay on main, also after a sync", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    await ada(RELEASE);
+    await ada("agentq start; echo x > later; agentq submit -m Later");
+    await ben(`${cloneInto("fix", "git clone -q")}; git switch -c hotfix; echo x > one
+      agentq submit --branch main -m One; agentq sync; echo x > two; agentq submit -m Two`);
+    assert.deepEqual(filesOf(origin, "main"), ["one", "two", "unreleased"]);
+    assert.deepEqual(filesOf(origin, "dev"), ["later", "unreleased"]);
+  }));
+
+test("on the local main, a failed sync changes nothing, and --discard discards there too", () =>
+  withWorld(async (world) => {
+    const { ben } = world;
+    await setUp(world);
+    await ben(`${cloneInto("full", "git clone -q")}; save Junk junk; echo mine > unreleased`);
+    await ben("cd ~/full; ! agentq sync; git symbolic-ref HEAD; rm unreleased");
+    await ben(
+      "cd ~/full; agentq sync --discard; test -f unreleased; git diff --quiet main origin/main",
+    );
+  }));
+
+test("start does not ask about a branch that the team has left and deleted", () =>
+  withWorld(async (world) => {
+    const { ada, ben } = world;
+    await setUp(world);
+    await ben(cloneInto("old", "git clone -q -b dev"));
+    await ada(
+      `sed -i '/"branch"/d' agentq.json; git commit -qam Back; git push origin HEAD:main :dev`,
+    );
+    assert.match(await ben("cd ~/old; agentq start"), /on main/);
+  }));
+
 test("settings for a hotfix or a release branch keep the team on dev", () =>
   withWorld(async (world) => {
     const { ada, ben, origin } = world;

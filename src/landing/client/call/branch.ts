@@ -130,7 +130,7 @@ export async function assertBranchIsClear(
   { origin, names, defaultBranch: usual }: Pick<Queue, "origin" | "names" | "defaultBranch">,
 ): Promise<void> {
   if (context.branch !== null) return;
-  assertSettingsAgree(context, usual!);
+  await assertSettingsAgree(context, origin, usual!);
   const isNamed = usual?.namedBy;
   const upstream = upstreamOf(context);
   if (upstream === null || upstream === names.branchName) return;
@@ -175,14 +175,18 @@ export async function assertBranchIsClear(
 }
 
 /** A branch that names itself, although the settings on the origin's HEAD name none, would split the team. @throws `usage` */
-export function assertSettingsAgree(
+export async function assertSettingsAgree(
   context: Context,
+  origin: Queue["origin"],
   { branch: usual, namedBy }: DefaultBranch,
-): void {
+): Promise<void> {
   if (context.branch !== null || namedBy !== null) return;
   const clone = context.repositoryOrNull();
   const own = clone && worktreeSetting(clone)?.branch;
   if (!own || own === usual || trackedSetting(clone, context.remote, own)?.branch !== own) return;
+  // The clone's copy of that branch may have outlived it.
+  const ref = `refs/heads/${own}`;
+  if (!(await origin.refs([ref], context.signal)).refs.has(ref)) return;
   throw whichBranch(
     `the settings of ${own} name that branch, but the default branch is ${usual} until the settings there name another`,
     [own, usual],

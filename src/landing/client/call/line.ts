@@ -108,10 +108,12 @@ export async function usualBranch(context: Context): Promise<string> {
 /**
  * Records that HEAD is for the branch that the call named, unless git's configuration says what HEAD tracks.
  * A failure is only a warning.
- * @param isSubmitted HEAD was submitted there. That binds the worktree to no other branch than the one that the settings name.
- *   Without that setting, it binds unless the usual branch has HEAD, as in a release.
+ * @param submit the options with which HEAD was submitted there. After a release, the worktree stays as it is.
  */
-export async function noteLine(context: Call<unknown>, isSubmitted = false): Promise<void> {
+export async function noteLine(
+  context: Call<unknown>,
+  submit?: { readonly merge?: boolean | undefined; readonly flatten?: boolean | undefined },
+): Promise<void> {
   const { remote, branch } = context;
   const repository = context.repository();
   const { objects, gitDir } = repository;
@@ -125,10 +127,12 @@ export async function noteLine(context: Call<unknown>, isSubmitted = false): Pro
     const isRecorded = currentLine(repository, remote) !== null;
     if (!isRecorded && !isEnabled(requirementAt(objects, tip), "separateTasks")) return;
     const usual = await usualBranch(context);
-    if (isSubmitted && usual !== branch) {
-      if (lastNamedBranch(repository, printableRemote(context)) !== null) return;
+    if (submit && usual !== branch) {
       const released = lastSeenTip(repository, remote, usual);
       if (released && isAncestor(objects, head, released)) return;
+      // A single-branch clone cannot tell, and `start` has detached its HEAD if it is on the usual branch.
+      const mayBeRelease = submit.merge || submit.flatten || released === null && local === null;
+      if (mayBeRelease && lastNamedBranch(repository, printableRemote(context)) !== null) return;
     }
     const [fork] = mergeBases(objects, tip, head);
     if (fork === undefined || local === `refs/heads/${usual}`) return;

@@ -32,6 +32,8 @@ interface SubmitOptions {
   readonly candidate?: string | undefined;
   readonly pr?: number | undefined;
   readonly replace?: number | string | undefined;
+  readonly merge?: boolean | undefined;
+  readonly flatten?: boolean | undefined;
   readonly noWait: boolean;
   readonly background?: boolean | undefined;
 }
@@ -63,7 +65,7 @@ export async function aroundSubmit(
   context.report = async (document, details) => {
     if (isOfHead && !isReadOnly(repository.gitDir)) {
       writeNotes(repository, { ...readNotes(repository), restored: undefined });
-      await noteLine(context, true);
+      await noteLine(context, options);
     }
     const advisesWait = options.background === true && document.reason === "queued";
     const left = advisesWait ? pending : undefined;

@@ -19,7 +19,7 @@ export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
   return reporting(context, async () => {
     context.needsTip = "in-clone";
     const { branch, usual, tip } = await fetchTip(context, context.branch);
-    assertSettingsAgree(context, usual);
+    await assertSettingsAgree(context, await context.origin(), usual);
     const worktree = await openWorktree(context);
     const keep = await leftBehind(worktree);
     await endRepairs(context);

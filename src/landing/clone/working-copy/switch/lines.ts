@@ -88,18 +88,23 @@ export function withLine(notes: WorktreeNotes, line: Omit<Line, "since">): Workt
   return { ...notes, lines: lines.some(({ branch, usual }) => branch !== usual) ? lines : [] };
 }
 
-/** If HEAD is on the local branch `name`, detaches it for work on another line, and returns true. */
-export function detachFrom(
+/** Detaches HEAD where it is, for work on another line, and moves its local branch back to `commit`. */
+export function leaveLocalBranch(
   repository: Repository,
-  name: string,
+  commit: Oid,
   line: Pick<Line, "remote" | "branch" | "usual">,
-): boolean {
+): void {
   const { oid: head, branch: local } = repository.head();
-  if (head === null || local !== `refs/heads/${name}`) return false;
-  writeNotes(repository, withLine(readNotes(repository), { ...line, local: null, fork: head }));
-  const message = `checkout: moving from ${name} to ${head}`;
+  writeNotes(repository, withLine(readNotes(repository), { ...line, local: null, fork: head! }));
+  const message = `checkout: moving from ${shortName(local!)} to ${head}`;
   updateRef(repository, { ref: "HEAD", new: head, message, noDeref: true });
-  return true;
+  if (commit === head) return;
+  updateRef(repository, {
+    ref: local!,
+    old: head,
+    new: commit,
+    message: `reset: moving to ${commit}`,
+  });
 }
 
 /** Whether a local branch is still where this worktree left it, and no other one has checked it out. */
