@@ -37,8 +37,7 @@ export function withoutLocalSteps({ reason, report }: Report, isReopened = false
   if (reason !== REASONS.merge) return report.replace(SYNC_STEP, "");
   return report.replace(
     MERGE_STEPS,
-    (_, edit: string) =>
-      isReopened ? `Reopen the task, ${edit.toLowerCase()}, and submit again.` : `${edit}.`,
+    (_, edit: string) => isReopened ? `Reopen the task, then ${edit.toLowerCase()}.` : `${edit}.`,
   );
 }
 
