@@ -45,7 +45,7 @@ story("no command calls a request for changes a cancel", async ({ ada, ben }) =>
   await ada("save One one; agentq submit --no-wait");
   const before = await ben(`${requestChanges(0)}; agentq show 0; agentq status; agentq status 0`);
   const waited = await ada("agentq wait", 1);
-  assert.match(waited, /ben .* requested changes to task 0: Add an index/);
+  assert.match(waited, /ben .* sent task 0 back\. Changes requested: Add an index/);
   const refused = await ada("agentq submit", 1);
   const after = await ada(`agentq show 0; agentq log; agentq log --long; agentq log --open
     agentq reopen 0; echo index >> one; agentq submit; agentq show 1`);

@@ -11,9 +11,9 @@ export const requestsChanges = (decision: Decision): boolean =>
 /** A sentence such as `Ann declined ticket 4: not before the release`. */
 export function describeClosing(closing: Closing, task?: number): string {
   const { ticket, kind, by, reason } = closing;
+  // Scripts look for the reviewer's whole reason.
   if (requestsChanges(closing)) {
-    const changes = reason!.slice(CHANGES_REQUESTED.length);
-    return `${by} requested changes to ${taskOrTicketName(task, ticket)}:${changes}`;
+    return `${by} sent ${taskOrTicketName(task, ticket)} back. ${reason}`;
   }
   const verb = kind === "declined" ? "declined" : "gave up";
   return `${by} ${verb} ticket ${ticket}${reason === null ? "." : `: ${reason}`}`;
