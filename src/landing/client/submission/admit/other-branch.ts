@@ -251,8 +251,8 @@ function question(
   const ofBases = bases.slice(0, MAX_NAMED);
   // Where the settings name a branch, only the user may choose another.
   const isNamed = Boolean(session!.queue.defaultBranch?.namedBy);
-  // Commits with the user's address may be its own, or those of an agent with the same identity.
-  const condition = setAside && !isForeign ? "Only if" : "If";
+  // Commits with the user's address may be those of an agent with the same identity. Naming the branch vouches for them.
+  const condition = setAside && !isForeign && bases.length > 0 ? "Only if" : "If";
   const hint = [
     ...isNamed
       ? []
