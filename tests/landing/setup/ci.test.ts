@@ -124,7 +124,7 @@ test("the CI's commands are adapted to each ecosystem", async () => {
         ],
         uvBuild(),
         "uv run --locked ruff check",
-        "uv run --locked pytest -m 'not slow'",
+        "uv run --locked python -m pytest -m 'not slow'",
       ],
       [
         { "Cargo.toml": "[workspace]" },

@@ -275,13 +275,13 @@ test("a test runner keeps its options, and what is dropped is named", async () =
       [
         UV,
         "pytest --doctest-modules --junitxml=a.xml",
-        `${uvBuild()}\nuv run --locked pytest --doctest-modules`,
+        `${uvBuild()}\nuv run --locked python -m pytest --doctest-modules`,
         "--junitxml=a.xml",
       ],
       [
         UV,
         "pytest --cov=a --cov-fail-under=90",
-        `${uvBuild()}\nuv run --locked pytest --cov=a --cov-fail-under=90`,
+        `${uvBuild()}\nuv run --locked python -m pytest --cov=a --cov-fail-under=90`,
       ],
     ]
   ) {

@@ -13,7 +13,6 @@ const skip = (command) => `if [ -z "${F}" ]; then ${command}; fi`;
 const ACTIVATE = ". .venv/bin/activate";
 const BUILD = `${ACTIVATE} && ${pipBuild("pytest")}`;
 const PYTEST = `(${BUILD}) && ${ACTIVATE} && python -m pytest`;
-const BARE_PYTEST = `(${BUILD}) && ${ACTIVATE} && pytest`;
 const IN_B = `cd b && ${ACTIVATE} && python -m pytest`;
 const python = (settings = "") => ({ "pyproject.toml": settings, "tests/test_a.py": "" });
 const node = (scripts, more = {}) => ({
@@ -67,11 +66,11 @@ test("Jest, Vitest, Bun and pytest get the failed files, and only builds run bes
     [node({ test: "jest --coverage" }, { "jest.config.js": "  // coverageThreshold: undefined," }), `npm test -- ${F}`],
     [node({}, { "bun.lock": "", ...ci("bun test") }), `bun test ${F}`],
     [node({ test: "jest" }, { "test/a.js": "", ...ci("npm test -- test") }), `npm test -- ${F}`],
-    [{ ...python(), ...ci("pytest tests/ -m 'not slow'") }, `${BARE_PYTEST} ${F} -m 'not slow'`],
-    [{ ...python(), "a/x": "", "b/x": "", ...ci("pytest --ignore a b tests") }, `${BARE_PYTEST} --ignore a ${F}`],
+    [{ ...python(), ...ci("pytest tests/ -m 'not slow'") }, `${PYTEST} ${F} -m 'not slow'`],
+    [{ ...python(), "a/x": "", "b/x": "", ...ci("pytest --ignore a b tests") }, `${PYTEST} --ignore a ${F}`],
     [python(), `${PYTEST} ${F}`],
     [python('[tool.pytest.ini_options]\naddopts = "--cov tests"'), `${PYTEST} ${F}`],
-    [{ ...python(), ...ci("pytest -m 'not slow'") }, `${BARE_PYTEST} -m 'not slow' ${F}`],
+    [{ ...python(), ...ci("pytest -m 'not slow'") }, `${PYTEST} -m 'not slow' ${F}`],
     [{ ...python(), "uv.lock": "" }, `${uvBuild("--locked --inexact")} && uv run --locked python -m pytest ${F}`],
     [{ ...within("a", node({ test: "mocha" })), ...within("b", python()), ...within("c", node({ test: "jest" })) },
       `(cd b && ${BUILD}) && ${IN_B} ${F}`],

@@ -21,8 +21,14 @@ style = ["ruff"]
 const PIP = { "pyproject.toml": LISTS, "tests/test_a.py": "", "tests/test_b.py": "" };
 const UV = { ...PIP, "uv.lock": "" };
 
-async function plan(files: Record<string, string>, ...jobs: string[][]) {
-  const steps = jobs.map((job) => ({ steps: job.map((run) => ({ run })) }));
+type Steps = (string | object)[];
+type Job = Steps | { steps: Steps; services: object };
+
+async function plan(files: Record<string, string>, ...jobs: Job[]) {
+  const steps = jobs.map((job) => Array.isArray(job) ? { steps: job } : job).map((job) => ({
+    ...job,
+    steps: job.steps.map((run) => typeof run === "string" ? { run } : run),
+  }));
   const workflow = JSON.stringify({ on: "pull_request", jobs: { ...steps } });
   const project = projectOf({ ...files, ".github/workflows/ci.yml": workflow });
   const planned = planChecks(project, await readCi(project));
@@ -65,10 +71,61 @@ test("the setup installs what the CI's test job does", async () => {
   }
 });
 
+test("a CI that is not read in full only adds to the usual install", async () => {
+  const files = {
+    "pyproject.toml": '[project]\nname = "shop"',
+    "requirements.txt": "pytest\nmypy",
+    "requirements-dev.txt": "codespell",
+    "old.txt": "pluggy==0.13",
+    "Makefile": "lint:\n\tcodespell",
+    "tests/test_a.py": "",
+  };
+  const install = "pip install -r requirements.txt";
+  const usual = "pip install -q pytest -r requirements.txt -r requirements-dev.txt -e .";
+  // deno-fmt-ignore
+  for (const jobs of [
+    [[install, { run: "pytest", env: { PYTHONPATH: "src" } }]],
+    [[install, "PYTHONPATH=. pytest"]],
+    [[install, 'echo "PYTHONPATH=src" >> $GITHUB_ENV', "pytest"]],
+    [[install, { uses: "./.github/actions/setup" }, "pytest"]],
+    [[install, "flit install", "pytest"]],
+    [[install, "python setup.py develop", "pytest"]],
+    [[install, "pip install dist/*.whl", "pytest"]],
+    [[install, 'if [ "$OS" = Windows ]; then pip install pywin32; fi', "pytest"]],
+    [[install, '[ "$OS" = Windows ] && pip install pywin32', "pytest"]],
+    [[install, { run: "pip install tomli", if: "matrix.python == '3.9'" }, "pytest"]],
+    [[install, "pip install six || true", "pytest"]],
+    [["uv pip sync requirements-dev.txt", "uv run pytest"]],
+    [[`${install} .`, "pytest"], [install, "mypy ."]],
+    [[install, "pytest"], ["pip install -r requirements-dev.txt", "make lint"]],
+    [[install, "pytest"], ["pip install -r requirements-dev.txt", "pytest -m api"]],
+    [[`${install} -r old.txt`, "pytest"], [install, "pytest"]],
+  ]) {
+    const { installs, tests } = await plan(files, ...jobs);
+    assert.deepEqual(installs, [usual], JSON.stringify(jobs));
+    assert.match(tests, /^python -m pytest/);
+  }
+  const linted = await plan(files, ["pip install .", "pytest"], [install, "mypy ."]);
+  assert.ok(linted.reasons.includes("the setup's install is editable"));
+  for (
+    const jobs of [
+      [[{ uses: "./.github/actions/setup" }, "uv run pytest"]],
+      [["uv run pytest"], ["uv run --extra test pytest tests/test_a.py"]],
+      [["uv run --group style --with six==1.0 pytest"], ["uv run pytest"]],
+    ]
+  ) assert.deepEqual((await plan(UV, ...jobs)).installs, ["uv sync --locked --extra test"]);
+});
+
+test("a job with services adds nothing to the install", async () => {
+  const withServices = { steps: ["uv run --extra csv pytest -m db"], services: { db: {} } };
+  const { installs } = await plan(UV, ["uv run pytest"], withServices);
+  assert.deepEqual(installs, ["uv sync --locked"]);
+});
+
 test("an install that is not carried over is left out by name", async () => {
   const lowest = ["uv sync --resolution lowest", "uv run pytest"];
   const planned = await plan(UV, lowest, ["uv sync --extra csv", "uv run pytest"]);
-  assert.deepEqual(planned.installs, ["uv sync --locked --extra csv"]);
+  assert.deepEqual(planned.installs, ["uv sync --locked --extra test --extra csv"]);
   assert.deepEqual(planned.reasons, ["the setup installs without --resolution lowest"]);
   const hidden = await plan(UV, ["uv sync --all-extras", "./unknown"]);
   assert.ok(hidden.reasons.includes("the setup installs without --all-extras"));
@@ -91,22 +148,23 @@ test("pytest keeps the CI's form, unless the tests cannot be imported in that fo
   for (
     const [files, step, form] of [
       [UV, "uv run pytest", "pytest"],
-      [UV, "python -m uv run pytest", "pytest"],
+      [UV, "uv sync && python -m uv run pytest", "pytest"],
       [UV, "uv run --with pytest python -m pytest", "python -m pytest"],
       [UV, "uv run coverage run -m pytest", "python -m pytest"],
       [importsTop, "uv run pytest", "python -m pytest"],
+      [UV, "PYTHONPATH=. uv run pytest", "python -m pytest"],
     ] as const
   ) assert.equal((await plan(files, [step])).tests.replace(/^uv run( --\S+| test)* /, ""), form);
 });
 
 test("a few named tests do not stand for the suite", async () => {
   const some = await plan(PIP, ["pytest tests/test_a.py"]);
-  assert.equal(some.tests, "pytest tests/test_a.py");
+  assert.equal(some.tests, "python -m pytest tests/test_a.py");
   assert.match(some.warnings[0]!.problem, /all of the project's Python tests/);
   assert.doesNotMatch(some.warnings[0]!.remedy!, /install/);
   assert.deepEqual((await plan(PIP, ["pytest tests"])).warnings, []);
   const withTox = await plan(UV, ["uv run tox"], ["uv run pytest tests/test_a.py"]);
-  assert.match(withTox.tests, /&& uv run --locked --extra test pytest$/);
+  assert.match(withTox.tests, /&& uv run --locked --extra test python -m pytest$/);
 });
 
 test("the inputs are the files that list dependencies", async () => {

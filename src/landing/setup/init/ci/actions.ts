@@ -116,6 +116,7 @@ function readJob(source: string, name: string, workflow: Workflow, job: Job): Ci
       env: { ...env, ...step.env },
       needs: usesSecrets("it", step.env, script),
       optional: optional ?? (isOtherShell ? OPTIONAL.otherSystem : whyOptional(step, job)),
+      isConditional: /\b(matrix|runner|env)\./.test(step.if),
     }));
   }
 
@@ -127,6 +128,7 @@ function readJob(source: string, name: string, workflow: Workflow, job: Job): Ci
     steps: job.uses
       ? [{ action: job.uses.replace(/@.*/, ""), prepares: false }]
       : job.steps.flatMap(readStep),
+    hasLocalAction: job.steps.some(({ uses }) => uses.startsWith("./")),
   };
 }
 

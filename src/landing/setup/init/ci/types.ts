@@ -8,6 +8,8 @@ export interface CiJob {
   /** Why its builds and tests cannot run on a lander. */
   readonly needs: string | null;
   readonly steps: readonly CiStep[];
+  /** It uses an action of its own repository, which may install anything. */
+  readonly hasLocalAction?: boolean;
 }
 
 export type CiStep = ShellStep | ActionStep;
@@ -20,6 +22,8 @@ export interface ShellStep {
   readonly needs: string | null;
   /** Why a change need not pass this step in CI. */
   readonly optional: string | null;
+  /** Only some runs of the job have it, such as those with one value of the matrix. */
+  readonly isConditional?: boolean;
 }
 
 /** A step that only the host can run. */

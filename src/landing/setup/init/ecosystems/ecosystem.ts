@@ -1,8 +1,13 @@
 /** What `init` must know about a language's tools. Paths and commands are relative to the package's folder. */
 import { shellWord } from "../../../../platform/process/shell-word.ts";
+import type { CiJob } from "../ci/types.ts";
 import type { CheckKind } from "../kinds.ts";
 import type { Project } from "../project.ts";
-import type { ShellCommand } from "../shell.ts";
+import type { Reached } from "../reach.ts";
+
+export interface ReachedJob extends Pick<CiJob, "needs" | "hasLocalAction"> {
+  readonly commands: readonly Reached[];
+}
 
 /**
  * Returns null if the folder has no package of this kind.
@@ -12,7 +17,7 @@ import type { ShellCommand } from "../shell.ts";
 export type Ecosystem = (
   files: Project,
   ciCommands: readonly string[],
-  ciJobs?: readonly (readonly ShellCommand[])[],
+  ciJobs?: readonly ReachedJob[],
 ) => Package | null;
 
 export interface Package {

@@ -56,7 +56,13 @@ export function findPackages(project: Project, jobs: readonly CiJob[] = []): Fou
     steps.flatMap((step) => "script" in step && step.optional === null ? [step] : []);
   const commands = jobs.flatMap(stepsOf).flatMap((step) => readCommands(step.script, step.folder));
   const reached = jobs.map((job) =>
-    stepsOf(job).flatMap((step) => reach(project, step.script, step.folder))
+    stepsOf(job).flatMap(({ script, folder, env, isConditional }) =>
+      reach(project, script, folder).map((one) => ({
+        ...one,
+        env: { ...env, ...one.env },
+        isCertain: one.isCertain && !isConditional,
+      }))
+    )
   );
   const folders = listPaths(project, FOLDER_DEPTH)
     .filter((path) => !AUXILIARY.test(path) && project.list(path).length > 0);
@@ -65,12 +71,13 @@ export function findPackages(project: Project, jobs: readonly CiJob[] = []): Fou
     // CMake is often run in a build folder, which may be anywhere.
     const ciCommands = commands.filter((one) => one.folder === folder || one.words[0] === "cmake")
       .map(({ words }) => words.join(" "));
-    const ciJobs = reached.map((job) =>
-      job.flatMap((one) => {
+    const ciJobs = jobs.map((job, index) => ({
+      ...job,
+      commands: reached[index]!.flatMap((one) => {
         const below = pathWithin(folder, one.folder);
         return below === null ? [] : [{ ...one, folder: below }];
-      })
-    );
+      }),
+    }));
     for (const { name, detect, isFallback } of ECOSYSTEMS) {
       const isCovered = found.some((outer) => {
         const below = pathWithin(outer.folder, folder);

@@ -1,6 +1,11 @@
 /** Finds out how the CI prepares and calls a project's Python tests. */
+import { isHarmless } from "../kinds.ts";
 import type { Project } from "../project.ts";
-import type { ShellCommand } from "../shell.ts";
+import type { Reached } from "../reach.ts";
+import { flagsWithValues, type ReachedJob, systemTestsIn } from "./ecosystem.ts";
+
+export const LINTERS = /^(ruff|mypy|(based)?pyright|ty|flake8|pylint|black|isort)$/;
+export const PROJECT = /^\.\/?(\[|$)/;
 
 export type Installer = "uv" | "poetry" | "pip";
 
@@ -20,6 +25,10 @@ export interface CiTests {
   readonly call: readonly string[];
   /** How far below the top folder the tests are that it names. */
   readonly depth: number;
+  /** The paths and markers that it selects. */
+  readonly suite: string;
+  /** Whether the installs are all that the checks of any job rely on. */
+  readonly isWhole: boolean;
 }
 
 const TAKES_VALUE = new RegExp(`^(${
@@ -41,7 +50,7 @@ const CARRIED: Readonly<Record<Installer, RegExp>> = {
 };
 /** The options that make no difference to a new environment. */
 const IMMATERIAL =
-  /^(-[qvnpU]+|--|--(quiet|verbose|locked|frozen|dev|python|isolated|sync|upgrade|system|user|(no-)?ansi|no-(sync|interaction|progress|cache(-dir)?)|disable-pip-version-check))$/;
+  /^(-[qvnpU]+|--|--(quiet|verbose|locked|frozen|dev|python|isolated|sync|upgrade|system|user|(no-)?ansi|no-(sync|interaction|progress|cache(-dir)?)|timeout|retries|disable-pip-version-check))$/;
 const CHOOSES_LIST = /(^| )(-[rE]|--(all-\w+|extras?|group|with))\b|[[,]\w/g;
 const INSTALLERS = /^(pip|uv|poetry)(?![\w-])/;
 
@@ -127,29 +136,80 @@ export const namesProject = ({ installer, parts }: CiInstall): boolean =>
   installer === "pip" &&
   parts.some(([first = ""]) => /^(-[re]|--(requirement|editable|group))$|^\./.test(first));
 
-/** The jobs that run the tests. The first is the one to follow: it names the fewest tests, and installs the most. */
-export function ciTests(files: Project, jobs: readonly (readonly ShellCommand[])[]): CiTests[] {
-  const tests = jobs.flatMap((commands): CiTests[] => {
-    const last = commands.findLastIndex(({ words }) => isTestCall(words));
-    const call = commands.find(({ words }) => isTestCall(words))?.words;
-    if (call === undefined) return [];
-    const installs = commands.slice(0, last).filter(({ folder }) => folder === "")
-      .flatMap(({ words }) => installOf(files, words) ?? []);
-    // `uv run` installs too.
-    if (call[0] === "uv" && !call.includes("--no-sync")) {
-      installs.push(readParts(files, "uv", call, partsOf(call.slice(2, startOfProgram(call)))));
-    }
-    const depths = withoutRunner(call).map((word) => word.replace(/::.*/, "")).filter(files.has)
-      .map((path) => path.split(/\w\/\w/).length - 1);
-    return [{ installs, call, depth: Math.max(0, ...depths) }];
+/** Commands that add nothing to the environment, or that `installOf` reads. */
+const UNDERSTOOD =
+  /^((uv )?pip3? (install|list|freeze)|pipx|uvx|uv (sync|venv|python|lock)|poetry|venv|source|\.|(sudo )?apt(-get)?|curl|$)( |$)|--version$/;
+
+/** An install that may not run, or may fail, is dropped. */
+function installsIn(files: Project, commands: readonly Reached[]): CiInstall[] {
+  return commands.flatMap(({ words, folder, isCertain }, index) => {
+    const install = folder === "" ? installOf(files, words) : null;
+    if (install === null) return [];
+    const isGuarded = /^(\[+|test)$/.test(commands[index - 1]?.words[0] ?? "");
+    return isCertain && !isGuarded ? install : { ...install, parts: [], dropped: [...words] };
   });
+}
+
+/** Null for a job that does not run the tests. */
+function testsOf(files: Project, { commands, hasLocalAction }: ReachedJob): CiTests | null {
+  const call = commands.find(({ words }) => isTestCall(words))?.words;
+  if (call === undefined) return null;
+  const upToTests = commands.slice(0, commands.findLastIndex(({ words }) => isTestCall(words)) + 1);
+  const installs = installsIn(files, upToTests);
+  // `uv run` installs too.
+  if (call[0] === "uv" && !call.includes("--no-sync")) {
+    installs.push(readParts(files, "uv", call, partsOf(call.slice(2, startOfProgram(call)))));
+  }
+  const command = withoutRunner(call);
+  const paths = command.map((word) => word.replace(/::.*/, "")).filter(files.has);
+  const isRead = ({ words, text, env, isCall }: Reached): boolean =>
+    !("PYTHONPATH" in env) && !text.includes("PYTHONPATH") &&
+    (isCall || isHarmless(words) || isTestCall(words) || isLinter(words) ||
+      UNDERSTOOD.test(withoutRunner(words).join(" ")));
+  return {
+    installs,
+    call,
+    depth: Math.max(0, ...paths.map((path) => path.split(/\w\/\w/).length - 1)),
+    suite: [...paths, ...flagsWithValues(command, ["-m"])].join(" "),
+    isWhole: !hasLocalAction && upToTests.every(isRead) &&
+      installs.every(({ dropped }) => dropped.length === 0),
+  };
+}
+
+export const isLinter = (words: readonly string[]): boolean =>
+  LINTERS.test(withoutRunner(words)[0] ?? "");
+
+const hasPart = (installs: readonly CiInstall[], part: readonly string[]): boolean =>
+  installs.some(({ parts }) => parts.some((one) => one.join() === part.join()));
+
+/** The jobs whose tests can run here. The first is the one to follow: it names the fewest tests, and installs the most. */
+export function ciTests(files: Project, jobs: readonly ReachedJob[]): CiTests[] {
+  const tests = jobs.flatMap((job) => job.needs === null && testsOf(files, job) || [])
+    .filter(({ suite }) => suite.includes("not ") || systemTestsIn(suite) === null);
   const breadth = ({ installs }: CiTests): number => {
     const text = installs.flatMap(({ parts }) => parts.flat()).join(" ");
     return text.includes("--all-extras") ? Infinity : text.match(CHOOSES_LIST)?.length ?? 0;
   };
-  const losses = ({ installs }: CiTests): number =>
-    installs.filter(({ dropped }) => dropped.length > 0).length;
-  return tests.sort((a, b) =>
-    a.depth - b.depth || breadth(b) - breadth(a) || losses(a) - losses(b)
+  const [first, ...rest] = tests.sort((a, b) =>
+    a.depth - b.depth || breadth(b) - breadth(a) || Number(b.isWhole) - Number(a.isWhole)
   );
+  if (first === undefined) return [];
+  // What another job with the same tests does without may be for one version of Python. An extra is for all.
+  const peers = rest.filter(({ suite, installs }) => suite === first.suite && installs.length > 0);
+  const isCommon = (part: readonly string[]): boolean =>
+    PROJECT.test(part.at(-1)!) || /^(-E|--extra|--all-)/.test(part[0]!) ||
+    peers.every(({ installs }) => hasPart(installs, part));
+  const installs = first.installs.map((one) => ({ ...one, parts: one.parts.filter(isCommon) }));
+  // The linters and the tasks of every job become checks too.
+  const checking = jobs.filter(({ commands }) =>
+    commands.some(({ words, isFollowed }) => isFollowed || isLinter(words))
+  );
+  const needed = checking.flatMap(({ commands }) => installsIn(files, commands))
+    .concat(tests.flatMap((one) => one.installs));
+  const isWhole = tests.every((one) => one.isWhole) &&
+    !checking.some(({ hasLocalAction }) => hasLocalAction) &&
+    needed.every(({ parts, dropped }) =>
+      dropped.length === 0 && parts.every((part) => hasPart(installs, part))
+    );
+  return [{ ...first, installs, isWhole }, ...rest];
 }

@@ -12,11 +12,17 @@ import {
   type Unusable,
 } from "./ecosystem.ts";
 import { entryPoint } from "./entry-points.ts";
-import { type CiTests, installOf, isTestCall, namesProject, withoutRunner } from "./python-ci.ts";
+import {
+  type CiTests,
+  installOf,
+  isTestCall,
+  LINTERS,
+  namesProject,
+  withoutRunner,
+} from "./python-ci.ts";
 import type { Environment } from "./python-environments.ts";
 import { mentions, readPyproject } from "./python-manifest.ts";
 
-export const LINTERS = /^(ruff|mypy|(based)?pyright|ty|flake8|pylint|black|isort)$/;
 /** uvx needs the index for a tool, unless that is installed. */
 export const TOOL_FOLDER = 'UV_TOOL_DIR="$PWD"/.venv/tools';
 
@@ -113,9 +119,12 @@ function recognizeInstall(
   const isForTests = jobs.length === 0
     ? install.installer !== "pip" || namesProject(install)
     : jobs.some(({ installs }) => installs.some(({ line }) => line === install.line));
-  const isMissing = (part: readonly string[]) =>
-    !`${environment.install} `.includes(` ${commandLine(part)} `);
-  const lacking = [...install.parts.filter(isMissing).flat(), ...install.dropped];
+  const has = (part: readonly string[]) =>
+    `${environment.install} `.includes(` ${commandLine(part)} `);
+  if (isForTests && install.parts.some((part) => has(["-e", ...part]))) {
+    return { purpose: "install", leftOut: "the setup's install is editable" };
+  }
+  const lacking = [...install.parts.filter((part) => !has(part)).flat(), ...install.dropped];
   if (!isForTests || lacking.length === 0) return INSTALLS;
   return { purpose: "install", leftOut: `the setup installs without ${lacking.join(" ")}` };
 }

@@ -10,7 +10,13 @@
  */
 import type { Project } from "../project.ts";
 import { commandLine } from "./ecosystem.ts";
-import { type CiInstall, type CiTests, type Installer, namesProject } from "./python-ci.ts";
+import {
+  type CiInstall,
+  type CiTests,
+  type Installer,
+  namesProject,
+  PROJECT,
+} from "./python-ci.ts";
 import {
   filesReadFrom,
   hasManifest,
@@ -44,19 +50,31 @@ export interface Wanted {
   readonly ciCommands: readonly string[];
 }
 
-export function environmentOf(files: Project, wanted: Wanted): Environment {
+/** Follows the CI exactly if all of its install was read. Otherwise, the CI only adds to the usual install. */
+export function environmentOf(files: Project, wanted: Wanted): Environment & { isExact: boolean } {
   const installer = installerOf(files, wanted);
   const make = { uv, poetry, pip }[installer];
   const followed = wanted.ci?.installs.filter((one) => one.installer === installer) ?? [];
   const [framework = ""] = wanted.tools;
-  const usual = make(files, framework, followed, true);
+  const usual = { ...make(files, framework, followed.map(additionsOf), true), isExact: false };
   if (!tellsAll(wanted, installer, followed)) return usual;
   const exact = make(files, framework, followed, false);
   // The CI's linters share the environment of the tests. uv adds what each of them needs by itself.
   const lacksTool = (installer === "uv" ? [framework] : wanted.tools).some((tool) =>
     mentions(usual.declared, tool) && !mentions(exact.declared, tool)
   );
-  return lacksTool ? usual : exact;
+  // An install that is not editable may leave a copy of the sources in `build`, where a linter finds it.
+  const misleadsLinter = wanted.tools.length > 1 &&
+    followed.some(({ parts }) => parts.some(([first = ""]) => PROJECT.test(first)));
+  return lacksTool || misleadsLinter ? usual : { ...exact, isExact: true };
+}
+
+const LEAVES_OUT = /^--(no-(?!extra|deps)|without$|only$)/;
+
+function additionsOf(install: CiInstall): CiInstall {
+  const parts = install.parts.filter(([flag = ""]) => !LEAVES_OUT.test(flag))
+    .map((part) => PROJECT.test(part[0]!) ? ["-e", ...part] : part);
+  return { ...install, parts };
 }
 
 /** Whether these installs of the CI are all that the suite needs. */
@@ -65,40 +83,33 @@ function tellsAll(
   installer: Installer,
   followed: readonly CiInstall[],
 ): boolean {
-  if (ci === undefined) return false;
+  if (!ci?.isWhole || followed.length < ci.installs.length) return false;
   const suiteIsElsewhere = ci.depth > 0 &&
     ciCommands.some((line) => /\b([tn]ox|hatch)\b/.test(line));
-  if (suiteIsElsewhere || followed.some(({ dropped }) => dropped.join().includes("$"))) {
-    return false;
-  }
-  return installer === "pip"
-    ? followed.some(namesProject)
-    : followed.length > 0 && !ci.installs.some(namesProject);
+  if (suiteIsElsewhere) return false;
+  return installer === "pip" ? followed.some(namesProject) : followed.length > 0;
 }
 
 function installerOf(files: Project, { ci, ciCommands }: Wanted): Installer {
   const { project, tool } = readPyproject(files);
   const calls = (pattern: RegExp) => ciCommands.some((line) => pattern.test(line));
-  const usesOnlyPip = ci?.installs.some(namesProject) &&
+  const usesOnlyPip = ci?.isWhole && ci.installs.some(namesProject) &&
     ci.installs.every(({ line }) => !/^(uv|poetry) /.test(line));
   if (usesOnlyPip) return "pip";
   if (files.has("poetry.lock") && calls(/^poetry (install|sync)\b/)) return "poetry";
   const needsUv = tool.uv?.workspace ?? tool.uv?.sources;
-  const ciUsesUv = calls(/^uv sync\b/) ||
-    ci?.installs.some(({ installer }) => installer === "uv") &&
-      !ci.installs.some(namesProject);
+  const ciUsesUv = !ci?.installs.some(namesProject) &&
+    (calls(/^uv sync\b/) || ci?.isWhole && ci.installs.some(({ installer }) => installer === "uv"));
   if (files.has("uv.lock") || needsUv || project && ciUsesUv) return "uv";
   const usesPoetry = files.has("poetry.lock") || tool.poetry?.dependencies !== undefined ||
     project && calls(/^poetry (install|sync)\b/);
   return usesPoetry ? "poetry" : "pip";
 }
 
-const PROJECT = /^\.\/?(\[|$)/;
-
 /** Several installs add up, so only the last one can leave something out. */
 function optionsOf(installs: readonly CiInstall[], usual: readonly string[][]): string[][] {
   const earlier = installs.slice(0, -1).flatMap(({ parts }) => parts)
-    .filter(([flag = ""]) => !/^--(no-(?!extra)|without$|only$)/.test(flag));
+    .filter(([flag = ""]) => !LEAVES_OUT.test(flag));
   const all = [...usual, ...earlier, ...installs.at(-1)?.parts ?? []]
     .map(([flag = "", ...value]) => [flag.replace("--only-group", "--group"), ...value]);
   const has = (name: string) => all.some(([flag]) => flag === name);
@@ -147,10 +158,9 @@ function uv(
 ): Environment {
   const { tool, "build-system": backend } = readPyproject(files);
   const { extras = [], groups = [] } = addsUsual ? usualLists(files) : {};
-  const namesMembers = followed.some(({ dropped }) => dropped.includes("--package"));
   const options = optionsOf(followed, [
     ...files.has("uv.lock") ? [["--locked"]] : [],
-    ...tool.uv?.workspace && (addsUsual || namesMembers) ? [["--all-packages"]] : [],
+    ...tool.uv?.workspace && addsUsual ? [["--all-packages"]] : [],
     ...extras.map((name) => ["--extra", name]),
     ...groups.filter((name) => name !== "dev").map((name) => ["--group", name]),
   ]);
@@ -242,10 +252,13 @@ function pip(
   followed: readonly CiInstall[],
   addsUsual: boolean,
 ): Environment {
+  const usual = addsUsual ? [framework, ...usualPackages(files)] : [];
   const calls = [
-    ...addsUsual ? [[framework, ...usualPackages(files)]] : [],
+    ...addsUsual ? [usual] : [],
     ...followed.filter((one) => namesProject(one) || one.parts.some(([first]) => first![0] !== "-"))
-      .map(({ parts }) => parts.flat()),
+      .map(({ parts }) => parts.flat()).filter((call) =>
+        !call.every((word) => usual.includes(word))
+      ),
   ];
   const words = calls.flat();
   const read = filesReadFrom(files, words.map((word) => word.replace(/\[.*/, "")));
