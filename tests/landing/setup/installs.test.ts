@@ -117,6 +117,14 @@ test("an install that cannot be separated from its build stays a check, and setu
   );
 });
 
+test("without a lock file, only the setup lets npm ask the registry about cached packages", () => {
+  for (const files of [node(BUILDS), node({}), node(BUILDS, { packageManager: "pnpm@9.0.0" })]) {
+    const { setup, verify } = plan(files).settings;
+    assert.doesNotMatch(setup.run, /--prefer-offline/);
+    assert.match(verify[0].run, /npm install( --no-package-lock)? --prefer-offline/);
+  }
+});
+
 test("a project without install scripts installs again only once a task has added one", (t) => {
   const folder = fs.mkdtempSync(join(tmpdir(), "later-scripts-"));
   t.after(() => fs.rmSync(folder, { recursive: true }));
