@@ -116,6 +116,12 @@ test("a CI that is not read in full only adds to the usual install", async () =>
   ) assert.deepEqual((await plan(UV, ...jobs)).installs, ["uv sync --locked --extra test"]);
 });
 
+test("all extras or groups keep their exceptions", async () => {
+  const most = "--all-extras --no-extra csv --all-groups --no-group style";
+  const { installs } = await plan(UV, [`uv run ${most} pytest`], ["./unknown", "uv run pytest"]);
+  assert.deepEqual(installs, [`uv sync --locked ${most}`]);
+});
+
 test("a job with services adds nothing to the install", async () => {
   const withServices = { steps: ["uv run --extra csv pytest -m db"], services: { db: {} } };
   const { installs } = await plan(UV, ["uv run pytest"], withServices);

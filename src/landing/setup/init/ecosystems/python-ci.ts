@@ -197,7 +197,7 @@ export function ciTests(files: Project, jobs: readonly ReachedJob[]): CiTests[] 
   // What another job with the same tests does without may be for one version of Python. An extra is for all.
   const peers = rest.filter(({ suite, installs }) => suite === first.suite && installs.length > 0);
   const isCommon = (part: readonly string[]): boolean =>
-    PROJECT.test(part.at(-1)!) || /^(-E|--extra|--all-)/.test(part[0]!) ||
+    PROJECT.test(part.at(-1)!) || /^(-E|--extras?|--all-\w+|--no-(extra|group))$/.test(part[0]!) ||
     peers.every(({ installs }) => hasPart(installs, part));
   const installs = first.installs.map((one) => ({ ...one, parts: one.parts.filter(isCommon) }));
   // The linters and the tasks of every job become checks too.

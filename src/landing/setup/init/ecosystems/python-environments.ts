@@ -72,7 +72,9 @@ export function environmentOf(files: Project, wanted: Wanted): Environment & { i
 const LEAVES_OUT = /^--(no-(?!extra|deps)|without$|only$)/;
 
 function additionsOf(install: CiInstall): CiInstall {
-  const parts = install.parts.filter(([flag = ""]) => !LEAVES_OUT.test(flag))
+  const hasAllGroups = install.parts.flat().includes("--all-groups");
+  const parts = install.parts
+    .filter(([flag = ""]) => !LEAVES_OUT.test(flag) || hasAllGroups && flag === "--no-group")
     .map((part) => PROJECT.test(part[0]!) ? ["-e", ...part] : part);
   return { ...install, parts };
 }
