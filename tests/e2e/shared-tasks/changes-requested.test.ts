@@ -152,6 +152,14 @@ story("in the task's own worktree, --replace shows the findings first", async ({
   assert.match(await ada("save More one; agentq submit --replace 0", 1), /Add an index/);
 });
 
+story("the next submit does not call a request for changes a cancel", async ({ ada, ben }) => {
+  await ada(`save One one; ${SUBMIT}`);
+  await ben(requestChanges(0));
+  const text = await ada("agentq start; save Two two; agentq submit --background");
+  assert.match(text, /"One" \(changes requested\) did not land/);
+  await ada("agentq wait", 1);
+});
+
 story("a stopped attempt gives way to the repair", async ({ ada, ben, titles }) => {
   await ada(`save One one; ${SUBMIT} --key job; ${requestChanges(0)}`);
   const stop = await ben("save One one other; agentq submit --key job", 1);

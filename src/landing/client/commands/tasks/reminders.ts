@@ -98,8 +98,9 @@ export function reminderOf(context: Call<unknown>, reported?: string): Reminder 
     return { text, command, needAgent };
   }
   const refused = needAgent.map((task) => {
-    const { ticket, reason } = lastTicket(task);
-    return `${describeTask(task)} (${task.shared ? "" : `ticket ${ticket}: `}${reason})`;
+    const { ticket, reason, needsChanges } = lastTicket(task);
+    const why = needsChanges ? "changes requested" : reason;
+    return `${describeTask(task)} (${task.shared ? "" : `ticket ${ticket}: `}${why})`;
   });
   const more = refused.length > MAX_NAMED ? ` and ${refused.length - MAX_NAMED} more` : "";
   // Without a name, `wait` would repeat the known refusal, whose advice may lead back here.
