@@ -90,7 +90,7 @@ export const RESULT: Descriptions = {
   keptFiles: "Copies of the files that the failed run made, if it ran on this machine.",
   "keptFiles.folder": "Where they are. They are deleted with the run's log.",
   "keptFiles.omitted":
-    "How many were left out. A run keeps at most 1,000 files and 32 MiB, and no small file with a known secret.",
+    "How many were left out. A run keeps at most 1,000 files and 32 MiB, and no file with a known secret.",
   advice:
     "For this clone's refused set-up: the likely causes and the next step. From `submit --background`: the problem of this task or an earlier one, and the next step.",
   giveUp:
