@@ -88,6 +88,7 @@ test("a CI that is not read in full only adds to the usual install", async () =>
     [[install, "PYTHONPATH=. pytest"]],
     [[install, 'echo "PYTHONPATH=src" >> $GITHUB_ENV', "pytest"]],
     [[install, { uses: "./.github/actions/setup" }, "pytest"]],
+    [[install, { uses: "conda-incubator/setup-miniconda@v3" }, "pytest"]],
     [[install, "flit install", "pytest"]],
     [[install, "python setup.py develop", "pytest"]],
     [[install, "pip install dist/*.whl", "pytest"]],

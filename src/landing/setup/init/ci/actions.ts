@@ -29,6 +29,7 @@ const jobSchema = z.object({
   }),
   services: z.catch(z.record(z.string(), z.unknown()), {}),
   environment: anything,
+  container: anything,
   steps: z.catch(z.array(stepSchema), []),
 });
 const workflowSchema = z.object({
@@ -128,7 +129,8 @@ function readJob(source: string, name: string, workflow: Workflow, job: Job): Ci
     steps: job.uses
       ? [{ action: job.uses.replace(/@.*/, ""), prepares: false }]
       : job.steps.flatMap(readStep),
-    hasLocalAction: job.steps.some(({ uses }) => uses.startsWith("./")),
+    hasUnreadInstall: Boolean(job.container) ||
+      job.steps.some(({ uses }) => /^\.\/|conda|mamba/.test(uses)),
   };
 }
 

@@ -8,8 +8,8 @@ export interface CiJob {
   /** Why its builds and tests cannot run on a lander. */
   readonly needs: string | null;
   readonly steps: readonly CiStep[];
-  /** It uses an action of its own repository, which may install anything. */
-  readonly hasLocalAction?: boolean;
+  /** Its image, a conda action or an action of its own repository may install anything. */
+  readonly hasUnreadInstall?: boolean;
 }
 
 export type CiStep = ShellStep | ActionStep;

@@ -5,7 +5,7 @@ import type { CheckKind } from "../kinds.ts";
 import type { Project } from "../project.ts";
 import type { Reached } from "../reach.ts";
 
-export interface ReachedJob extends Pick<CiJob, "needs" | "hasLocalAction"> {
+export interface ReachedJob extends Pick<CiJob, "needs" | "hasUnreadInstall"> {
   readonly commands: readonly Reached[];
 }
 

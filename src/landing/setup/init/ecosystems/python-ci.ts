@@ -151,7 +151,7 @@ function installsIn(files: Project, commands: readonly Reached[]): CiInstall[] {
 }
 
 /** Null for a job that does not run the tests. */
-function testsOf(files: Project, { commands, hasLocalAction }: ReachedJob): CiTests | null {
+function testsOf(files: Project, { commands, hasUnreadInstall }: ReachedJob): CiTests | null {
   const call = commands.find(({ words }) => isTestCall(words))?.words;
   if (call === undefined) return null;
   const upToTests = commands.slice(0, commands.findLastIndex(({ words }) => isTestCall(words)) + 1);
@@ -171,7 +171,7 @@ function testsOf(files: Project, { commands, hasLocalAction }: ReachedJob): CiTe
     call,
     depth: Math.max(0, ...paths.map((path) => path.split(/\w\/\w/).length - 1)),
     suite: [...paths, ...flagsWithValues(command, ["-m"])].join(" "),
-    isWhole: !hasLocalAction && upToTests.every(isRead) &&
+    isWhole: !hasUnreadInstall && upToTests.every(isRead) &&
       installs.every(({ dropped }) => dropped.length === 0),
   };
 }
@@ -202,12 +202,14 @@ export function ciTests(files: Project, jobs: readonly ReachedJob[]): CiTests[] 
   const installs = first.installs.map((one) => ({ ...one, parts: one.parts.filter(isCommon) }));
   // The linters and the tasks of every job become checks too.
   const checking = jobs.filter(({ commands }) =>
-    commands.some(({ words, isFollowed }) => isFollowed || isLinter(words))
+    commands.some(({ words, isFollowed }) =>
+      isFollowed || isLinter(words) || words.includes("unittest")
+    )
   );
   const needed = checking.flatMap(({ commands }) => installsIn(files, commands))
     .concat(tests.flatMap((one) => one.installs));
   const isWhole = tests.every((one) => one.isWhole) &&
-    !checking.some(({ hasLocalAction }) => hasLocalAction) &&
+    !checking.some(({ hasUnreadInstall }) => hasUnreadInstall) &&
     needed.every(({ parts, dropped }) =>
       dropped.length === 0 && parts.every((part) => hasPart(installs, part))
     );
