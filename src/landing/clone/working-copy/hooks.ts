@@ -5,6 +5,7 @@ import { AgentqError } from "../../../errors.ts";
 import { readIndex } from "../../../git/index/index-file.ts";
 import type { IndexEntry } from "../../../git/index/index-format.ts";
 import { serializeIndex } from "../../../git/index/index-write.ts";
+import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { configuredHooks } from "../../../git/transport/file/configured-hooks.ts";
 import { hasHookFile } from "../../../git/transport/file/hook-files.ts";
@@ -47,7 +48,8 @@ const OUTPUT_CHARACTERS = 4000;
 function hintFor(hook: string, repository: Repository): string | undefined {
   const fix = "Fix what the hook reports, and repeat the command.";
   if (hook !== "pre-commit") return `${fix} If it objects to the message, give another with -m.`;
-  if (repository.head().branch === null) return undefined;
+  const isMerging = readMergeHeads(repository.gitDir).length > 0;
+  if (repository.head().branch === null || isMerging) return undefined;
   return `${fix} Only if it forbids commits on this branch, first run: git switch --detach`;
 }
 
