@@ -271,6 +271,28 @@ test("hotfixes that git began stay on main, also after a sync", () =>
     assert.deepEqual(filesOf(origin, "dev"), ["later", "unreleased"]);
   }));
 
+test("hotfixes from a detached, shallow clone stay on main", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    await ada(RELEASE);
+    await ben(`${cloneInto("thin", "git clone -q --depth 1")}; git switch --detach; echo x > one
+      agentq submit --branch main --merge -m One; echo x > two; agentq submit -m Two`);
+    assert.deepEqual(filesOf(origin, "main"), ["one", "two", "unreleased"]);
+    assert.deepEqual(filesOf(origin, "dev"), ["unreleased"]);
+  }));
+
+test("sync has a way to dev in a shallow clone of a release's merge", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    await ada("git fetch; git switch main; git pull; git merge --no-ff origin/dev; git push");
+    const thin = `${cloneInto("thin", "git clone -q --depth 1")}; save One one`;
+    await ben(`cd ~/thin; ${printed(await ben(`${thin}; agentq sync`, 2), "your own work")}`);
+    await ben("cd ~/thin; agentq submit");
+    assert.deepEqual(filesOf(origin, "dev"), ["one", "unreleased"]);
+  }));
+
 test("on the local main, a failed sync changes nothing, and --discard discards there too", () =>
   withWorld(async (world) => {
     const { ben } = world;

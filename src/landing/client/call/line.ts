@@ -108,11 +108,11 @@ export async function usualBranch(context: Context): Promise<string> {
 /**
  * Records that HEAD is for the branch that the call named, unless git's configuration says what HEAD tracks.
  * A failure is only a warning.
- * @param submit the options with which HEAD was submitted there. After a release, the worktree stays as it is.
+ * @param submit HEAD was submitted there, when the clone knew this tip of it. After a release, the worktree stays as it is.
  */
 export async function noteLine(
   context: Call<unknown>,
-  submit?: { readonly merge?: boolean | undefined; readonly flatten?: boolean | undefined },
+  submit?: { readonly tipBefore: Oid | null },
 ): Promise<void> {
   const { remote, branch } = context;
   const repository = context.repository();
@@ -130,9 +130,12 @@ export async function noteLine(
     if (submit && usual !== branch) {
       const released = lastSeenTip(repository, remote, usual);
       if (released && isAncestor(objects, head, released)) return;
-      // A single-branch clone cannot tell, and `start` has detached its HEAD if it is on the usual branch.
-      const mayBeRelease = submit.merge || submit.flatten || released === null && local === null;
-      if (mayBeRelease && lastNamedBranch(repository, printableRemote(context)) !== null) return;
+      // A hotfix brings only commits that were made here. A single-branch clone has no other sign of a release.
+      if (lastNamedBranch(repository, printableRemote(context)) !== null) {
+        const { sortByOrigin } = await import("../../integrate/provenance/fetched.ts");
+        const brought = submit.tipBefore && commitsBetween(objects, submit.tipBefore, head);
+        if (!brought || sortByOrigin(repository, brought).fetched.length > 0) return;
+      }
     }
     const [fork] = mergeBases(objects, tip, head);
     if (fork === undefined || local === `refs/heads/${usual}`) return;
