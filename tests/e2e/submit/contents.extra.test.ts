@@ -65,7 +65,7 @@ test("the commands after conflict markers work as printed", () =>
     );
     const refusal = await ada("agentq submit -m 'Edit the list'", 1);
     const [reopen] = /agentq reopen.*/.exec(refusal);
-    const [, commit, submit] = /then run `(.*?)` and `(.*?)`/.exec(refusal);
-    await ada(`${reopen}; echo both > list; ${commit}; ${submit}`);
+    const [, submit] = /Then run (agentq submit.*)/.exec(await ada(reopen));
+    await ada(`echo both > list; ${submit}; agentq wait`);
     assert.deepEqual(titles(), ["Start", "Edit the list"]);
   }));
