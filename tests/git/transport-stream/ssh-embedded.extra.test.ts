@@ -10,6 +10,7 @@ import process from "node:process";
 import { after, test } from "node:test";
 import ssh2 from "ssh2";
 import { AgentqError, type ErrorCode, isAgentqError } from "../../../src/errors.ts";
+import { openRepository } from "../../../src/git/repository/repository.ts";
 import { openOrigin, type OriginOptions } from "../../../src/git/transport/origin.ts";
 import { urlDecoded } from "../../../src/git/transport/url-decode.ts";
 import { commit, git, makeRepo, tempDir } from "../../helpers/git.ts";
@@ -45,7 +46,7 @@ async function fails(url: string, code: ErrorCode, options: OriginOptions): Prom
 
 /**
  * A server whose first bytes come in one packet with its yes to the command, as they do now and then
- * from every server that is quick.
+ * from every server that is quick. So does the exit status of a command that prints nothing.
  */
 async function startHasty(): Promise<{ port: number; home: string; stop(): void }> {
   const home = tempDir();
@@ -68,9 +69,18 @@ async function startHasty(): Promise<{ port: number; home: string; stop(): void 
         session.on("exec", (agree: any, _refuse: unknown, { command }: { command: string }) => {
           const child = spawn("sh", ["-c", command], { stdio: ["pipe", "pipe", "ignore"] });
           children.add(child);
+          const socket: net.Socket = client._sock;
+          const endSilently = (code: number | null) => {
+            socket.cork();
+            const channel = agree();
+            channel.exit(code ?? 1);
+            channel.end();
+            socket.uncork();
+          };
+          child.once("close", endSilently);
           child.stdout.once("data", (advertised) => {
+            child.off("close", endSilently);
             child.stdout.pause();
-            const socket: net.Socket = client._sock;
             socket.cork();
             const channel = agree();
             channel.write(advertised);
@@ -115,6 +125,22 @@ test("output that arrives together with the exec confirmation is not lost", asyn
       assert.equal(refs.get("refs/heads/main"), first);
       origin.close();
     }
+  } finally {
+    hasty.stop();
+  }
+});
+
+test("an exit status that arrives together with the exec confirmation is not lost", async () => {
+  const hasty = await startHasty();
+  try {
+    const env = { PATH: "", HOME: hasty.home, LOGNAME: "someone" };
+    const host = `ssh://someone@127.0.0.1:${hasty.port}`;
+    await fails(`${host}${bare}-missing`, "origin-not-found", { env });
+
+    const clone = makeRepo();
+    git(clone, "remote", "add", "origin", `${host}${bare}`);
+    git(clone, "config", "remote.origin.uploadpack", "no-such-upload-pack");
+    await fails("origin", "ssh-command-missing", { repository: openRepository(clone), env });
   } finally {
     hasty.stop();
   }

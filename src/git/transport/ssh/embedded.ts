@@ -224,10 +224,13 @@ function execChannel(stream: ExecStream, name: string, command: string): Channel
   let exit: number | null = null;
   let killedBy: string | null = null;
   stream.on("error", () => {});
-  stream.once("exit", (code: number | null, signal?: string) => {
-    exit = code;
+  const recordExit = (code?: number | null, signal?: string): void => {
+    exit = code ?? null;
     killedBy = signal ?? null;
-  });
+  };
+  stream.once("exit", recordExit);
+  // A quick command exits before this listens. `close` repeats the status once the output has been read.
+  stream.once("close", recordExit);
   const closed = new Promise<void>((resolve) => stream.once("close", () => resolve()));
   return {
     readable: stream,
