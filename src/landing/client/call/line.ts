@@ -1,7 +1,12 @@
 /** Finds the branch of the line of commits that HEAD is on. See working-copy/switch/lines.ts. */
 import { spell } from "../../../advice/spell.ts";
 import { isAgentqError } from "../../../errors.ts";
-import { commitsBetween, isAncestor, mergeBases } from "../../../git/history/history.ts";
+import {
+  commitInfo,
+  commitsBetween,
+  isAncestor,
+  mergeBases,
+} from "../../../git/history/history.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -21,10 +26,11 @@ import {
 } from "../../clone/working-copy/switch/notes.ts";
 import { lastNamedBranch, lastSeenHead } from "../../clone/working-copy/last-seen-default.ts";
 import { defaultBranchIn } from "../../queue/chain/default-branch.ts";
+import type { ResultDocument } from "../../reports/documents/result-schema.ts";
 import type { QueueFacts } from "./choose-queue.ts";
 import type { Context } from "./context.ts";
 import type { Call } from "./options.ts";
-import { printableRemote } from "./session.ts";
+import { printableRemote, reaches } from "./session.ts";
 import { tasksOf } from "./tasks.ts";
 
 /** @param revision what the call is about. A commit outside HEAD is not on its line. */
@@ -108,12 +114,9 @@ export async function usualBranch(context: Context): Promise<string> {
 /**
  * Records that HEAD is for the branch that the call named, unless git's configuration says what HEAD tracks.
  * A failure is only a warning.
- * @param submit HEAD was submitted there, when the clone knew this tip of it. After a release, the worktree stays as it is.
+ * @param submit the result if HEAD was submitted there. After a release, the worktree stays as it is.
  */
-export async function noteLine(
-  context: Call<unknown>,
-  submit?: { readonly tipBefore: Oid | null },
-): Promise<void> {
+export async function noteLine(context: Call<unknown>, submit?: ResultDocument): Promise<void> {
   const { remote, branch } = context;
   const repository = context.repository();
   const { objects, gitDir } = repository;
@@ -130,12 +133,9 @@ export async function noteLine(
     if (submit && usual !== branch) {
       const released = lastSeenTip(repository, remote, usual);
       if (released && isAncestor(objects, head, released)) return;
-      // A hotfix brings only commits that were made here. A single-branch clone has no other sign of a release.
-      if (lastNamedBranch(repository, printableRemote(context)) !== null) {
-        const { sortByOrigin } = await import("../../integrate/provenance/fetched.ts");
-        const brought = submit.tipBefore && commitsBetween(objects, submit.tipBefore, head);
-        if (!brought || sortByOrigin(repository, brought).fetched.length > 0) return;
-      }
+      const isNamed = lastNamedBranch(repository, printableRemote(context)) !== null;
+      const before = submit.tip && objects.has(submit.tip) ? submit.tip : tip;
+      if (isNamed && await bringsCommitsOf(context, usual, before, submit.ticket !== null)) return;
     }
     const [fork] = mergeBases(objects, tip, head);
     if (fork === undefined || local === `refs/heads/${usual}`) return;
@@ -144,4 +144,32 @@ export async function noteLine(
     if (!isAgentqError(error)) throw error;
     context.progress.warn(`could not record that this work is for ${branch}: ${error.message}`);
   }
+}
+
+/**
+ * Whether HEAD has commits of `branch` that `base` lacks, as a release has.
+ * @param isOnline whether to ask the origin if the clone keeps no copy of that branch
+ */
+async function bringsCommitsOf(
+  context: Context,
+  branch: string,
+  base: Oid,
+  isOnline: boolean,
+): Promise<boolean> {
+  const clone = context.repository();
+  const { objects } = clone;
+  const head = clone.head().oid!;
+  const brought = commitsBetween(objects, base, head);
+  const seen = lastSeenTip(clone, context.remote, branch);
+  if (seen) return mergeBases(objects, seen, head).some((oid) => brought.includes(oid));
+
+  const { sortByOrigin } = await import("../../integrate/provenance/fetched.ts");
+  const { made } = sortByOrigin(clone, brought);
+  let fork = head;
+  while (made.includes(fork)) fork = commitInfo(objects, fork).parents[0]!;
+  if (!isOnline || !brought.includes(fork)) return false;
+  const origin = await context.origin();
+  const ref = `refs/heads/${branch}`;
+  const tip = (await origin.refs([ref], context.signal)).refs.get(ref);
+  return tip !== undefined && await reaches(context, origin, tip, fork);
 }

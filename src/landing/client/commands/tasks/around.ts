@@ -23,7 +23,6 @@ import {
   type Task,
 } from "../../../clone/tasks/task.ts";
 import type { SyncDocument } from "../../../clone/working-copy/schemas.ts";
-import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { readNotes, writeNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { callOn, ownTasks } from "./find.ts";
 import { refreshFrom, refreshWaiting, unseenRefusals } from "./reminders.ts";
@@ -57,9 +56,6 @@ export async function aroundSubmit(
     await (await import("./carry.ts")).assertFixIsHere(context);
   }
 
-  const tipBefore = context.branch === null
-    ? null
-    : lastSeenTip(repository, context.remote, context.branch);
   let reminders: string[] = [];
   let isReceived = false;
   let pending: PendingTicket | undefined;
@@ -67,7 +63,7 @@ export async function aroundSubmit(
   context.report = async (document, details) => {
     if (isOfHead && !isReadOnly(repository.gitDir)) {
       writeNotes(repository, { ...readNotes(repository), restored: undefined });
-      await noteLine(context, { tipBefore });
+      await noteLine(context, document);
     }
     const advisesWait = options.background === true && document.reason === "queued";
     const left = advisesWait ? pending : undefined;
