@@ -3,8 +3,9 @@
  * gets a detached HEAD. So `git checkout main` ends it, and a local `main` never holds a release.
  */
 import { isAncestor, mergeBases } from "../../../../git/history/history.ts";
+import { readMergeHeads } from "../../../../git/merge-state/merge-state.ts";
 import { isOid } from "../../../../git/objects/oid.ts";
-import { updateRef } from "../../../../git/refs/ref-update.ts";
+import { setSymbolicRef, updateRef } from "../../../../git/refs/ref-update.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import { readHead, type Repository } from "../../../../git/repository/repository.ts";
 import { userWorktrees } from "../../../../git/repository/user-worktrees.ts";
@@ -88,23 +89,37 @@ export function withLine(notes: WorktreeNotes, line: Omit<Line, "since">): Workt
   return { ...notes, lines: lines.some(({ branch, usual }) => branch !== usual) ? lines : [] };
 }
 
-/** Detaches HEAD where it is, for work on another line, and moves its local branch back to `commit`. */
+/** Detaches HEAD where it is, for work on another line, and moves its local branch back to `after`. */
 export function leaveLocalBranch(
   repository: Repository,
-  commit: Oid,
+  { before, after }: { readonly before: Oid; readonly after: Oid },
   line: Pick<Line, "remote" | "branch" | "usual">,
 ): void {
   const { oid: head, branch: local } = repository.head();
-  writeNotes(repository, withLine(readNotes(repository), { ...line, local: null, fork: head! }));
+  const [theirs] = readMergeHeads(repository.gitDir);
+  const leftForMerge = theirs === undefined ? undefined : { theirs, local: local!, before, after };
+  const notes = { ...readNotes(repository), leftForMerge };
+  writeNotes(repository, withLine(notes, { ...line, local: null, fork: head! }));
   const message = `checkout: moving from ${shortName(local!)} to ${head}`;
   updateRef(repository, { ref: "HEAD", new: head, message, noDeref: true });
-  if (commit === head) return;
-  updateRef(repository, {
-    ref: local!,
-    old: head,
-    new: commit,
-    message: `reset: moving to ${commit}`,
-  });
+  moveBranch(repository, local!, head!, after);
+}
+
+/** Undoes {@link leaveLocalBranch} after the merge of `theirs` has been aborted. */
+export function returnToLocalBranch(repository: Repository, theirs: Oid): void {
+  const { leftForMerge, ...notes } = readNotes(repository);
+  if (leftForMerge?.theirs !== theirs) return;
+  const { local, before, after } = leftForMerge;
+  const { oid: head, branch } = repository.head();
+  if (branch !== null || head !== before || !isAsLeft(repository, local, after)) return;
+  moveBranch(repository, local, after, before);
+  setSymbolicRef(repository, "HEAD", local);
+  writeNotes(repository, notes);
+}
+
+function moveBranch(repository: Repository, ref: string, from: Oid, to: Oid): void {
+  if (from === to) return;
+  updateRef(repository, { ref, old: from, new: to, message: `reset: moving to ${to}` });
 }
 
 /** Whether a local branch is still where this worktree left it, and no other one has checked it out. */

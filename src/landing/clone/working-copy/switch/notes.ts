@@ -37,6 +37,8 @@ export const notesSchema = z.object({
   lines: z.array(lineSchema),
   /** The local branch that was left for a detached HEAD, and its commit at that time. */
   home: z.optional(z.object({ local: z.string(), head: oid })),
+  /** For its merge of `theirs`, `sync` has left this local branch, and moved it from `before` to `after`. */
+  leftForMerge: z.optional(z.object({ theirs: oid, local: z.string(), before: oid, after: oid })),
   /** After the repair of `task`, the worktree returns to `from`, and gets the draft back. */
   detour: z.optional(z.object({
     task: z.string(),
