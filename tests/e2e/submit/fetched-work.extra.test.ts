@@ -169,6 +169,31 @@ test("a change that was made on a colleague's branch can land alone", () =>
     await ben("git fetch; git switch --detach origin/topic; save One one");
     await ben((await ben.json("submit")).error.details.setAside);
     const question = await ben("git switch topic; save Two two; agentq submit --branch main", 1);
+    // Ben may also be finishing that branch, so no answer is one to obey.
+    assert.doesNotMatch(question.replace(/^(hint: )?Only if .*/gm, ""), /agentq (submit|sync)/);
     await ben(firstHint(question));
     assert.deepEqual(files(), ["one", "two"]);
+  }));
+
+test("the first hint keeps a branch that was merged, and a reviewer's commit on one's own", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada(PUSH_TOPIC);
+    const merged = "save One one; git fetch; git merge origin/topic -m Merge; agentq submit";
+    await ben(firstHint(await ben(merged, 1)));
+    await ben("agentq start; git switch -c mine; save Two two; git push -u origin mine");
+    await ada("git fetch; git switch mine; save Suggestion suggestion; git push");
+    await ben(firstHint(await ben("git pull; save Three three; agentq submit --branch main", 1)));
+    assert.deepEqual(files(), ["draft", "one", "suggestion", "three", "two"]);
+  }));
+
+test("wait reports a colleague's commit that was merged by a fast-forward, or whose submit stopped", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada(PUSH_TOPIC);
+    await ben("git fetch; git switch --detach origin/topic; agentq wait");
+    await ben("agentq submit", 1);
+    await ben("agentq wait", 1);
+    await ben(
+      "git switch main; agentq wait; rm .git/agentq-worktree; git merge --ff-only origin/topic",
+    );
+    await ben("agentq wait", 1);
   }));

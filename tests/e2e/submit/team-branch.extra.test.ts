@@ -282,6 +282,64 @@ test("hotfixes from a detached, shallow clone stay on main", () =>
     assert.deepEqual(filesOf(origin, "dev"), ["unreleased"]);
   }));
 
+test("a hotfix that was begun elsewhere stays on main, and a release in the background does not", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    await ada(RELEASE);
+    await ada("agentq start; echo x > later; agentq submit -m Later");
+    await ada(
+      "git fetch; git switch --detach origin/main; save Half half; git push origin @:refs/heads/fix",
+    );
+    await ben(`${cloneInto("resumed", "git clone -q")}; git switch --detach origin/fix; echo x > one
+      agentq submit --branch main --merge -m One; agentq sync; echo x > two; agentq submit -m Two`);
+    await ben(
+      `url=$(git remote get-url origin); git init -q ~/job; cd ~/job; git remote add origin $url
+      git fetch -q --depth 1 $url main; git checkout -q FETCH_HEAD; echo x > three
+      agentq submit --branch main -m Three; echo x > four; agentq submit -m Four`,
+    );
+    assert.deepEqual(filesOf(origin, "main"), [
+      "four",
+      "half",
+      "one",
+      "three",
+      "two",
+      "unreleased",
+    ]);
+
+    await ben(
+      `${cloneInto("thin", "git clone -q --depth 1")}; ${RELEASE} --background; agentq wait`,
+    );
+    await ben("cd ~/thin; echo x > feature; agentq submit -m Feature");
+    assert.deepEqual(filesOf(origin, "dev"), ["feature", "later", "unreleased"]);
+  }));
+
+test("a worktree that was started on main brings main along to dev", () =>
+  withWorld(async (world) => {
+    const { ada, origin } = world;
+    await setUp(world);
+    await ada(RELEASE);
+    await world.ben("agentq start --branch main; echo x > fix; agentq submit -m Fix");
+    await ada("agentq start --branch main; save Notes notes");
+    await ada(firstHint(await ada("agentq submit --branch dev", 1)));
+    assert.deepEqual(filesOf(origin, "dev"), ["fix", "notes", "unreleased"]);
+  }));
+
+test("sync --abort returns to the local main, with its commits", () =>
+  withWorld(async (world) => {
+    const { ben } = world;
+    await setUp(world);
+    await ben("git switch main; save Bump version; git push");
+    await ben(`${cloneInto("full", "git clone -q")}; save Mine unreleased`);
+    const position = "cd ~/full; git symbolic-ref HEAD; git rev-parse HEAD; git status --short";
+    const before = await ben(position);
+    for (const flags of ["", "--set-aside origin/main"]) {
+      await ben(`cd ~/full; agentq sync ${flags}`, 1);
+      await ben("cd ~/full; agentq sync --abort");
+      assert.equal(await ben(position), before);
+    }
+  }));
+
 test("sync has a way to dev in a shallow clone of a release's merge", () =>
   withWorld(async (world) => {
     const { ada, ben, origin } = world;

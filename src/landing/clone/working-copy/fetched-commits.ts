@@ -10,6 +10,8 @@ import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { identityLine } from "./identity.ts";
 import { editsInMerge } from "../tasks/change.ts";
 import { holds, isMerge, orElse } from "../tasks/holdings.ts";
+import type { Position } from "../tasks/position.ts";
+import { lastSeenTip, trackedBy } from "./switch/lines.ts";
 
 /** True of every commit if the clone has no identity. */
 export function isByUser({ config, objects }: Repository, oid: Oid): boolean {
@@ -29,11 +31,15 @@ export function isCleanMerge(clone: Repository, oid: Oid): boolean {
 export function isOnlyRead(
   clone: Repository,
   remote: string,
-  head: Oid,
+  { head, local }: Pick<Position, "head" | "local">,
   commits: readonly Oid[],
 ): boolean {
   const published = clone.refs.get(`refs/remotes/${remote}/HEAD`);
   if (published && holds(clone, published, head)) return true;
+  // A local branch that is ahead of its upstream has merged them, if only by a fast-forward.
+  const tracked = trackedBy(clone, remote, local);
+  const upstream = tracked && lastSeenTip(clone, remote, tracked);
+  if (upstream && !holds(clone, upstream, head)) return false;
   const all = [...new Set([...commits, head])];
   return !commits.some((oid) => isByUser(clone, oid)) &&
     sortByOrigin(clone, all).fetched.length === all.length;

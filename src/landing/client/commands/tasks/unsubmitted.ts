@@ -19,6 +19,7 @@ import { requirementOf } from "../../call/requirement.ts";
 import { areFetched, isOnlyRead } from "../../../clone/working-copy/fetched-commits.ts";
 import { isMerge, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import { labelIn, quoteTitle } from "../../../clone/tasks/naming.ts";
+import type { Position } from "../../../clone/tasks/position.ts";
 import { type Draft, listDrafts } from "../../../clone/working-copy/switch/drafts.ts";
 import { currentLine, lastSeenTip, trackedBy } from "../../../clone/working-copy/switch/lines.ts";
 import { readNotes } from "../../../clone/working-copy/switch/notes.ts";
@@ -52,8 +53,10 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     context.branch ?? "HEAD";
   const tip = lastSeenTip(clone, remote, branch) ??
     lastSeenTip(clone, remote, trackedBy(clone, remote, local) ?? "HEAD");
-  const ahead = head === null ? [] : commitsOutsideTasks(context, head, tip);
   const question = openQuestion(context);
+  const ahead = head === null
+    ? []
+    : commitsOutsideTasks(context, { head, local }, tip, question !== null);
   if (!question && !await demandsFinishedWork(context, tip ?? head)) {
     if (markedBare) context.progress.warn(`${markedBare.message} ${markedBare.hint}`);
     warnOfUnsubmitted(context, tip ? ahead : []);
@@ -155,13 +158,22 @@ const isEdited = ({ objects }: Repository, { files, position }: Draft): boolean 
   files !== summaryOf(objects, position.head).tree;
 
 /** A draft may be only a task's copy whose conflict was resolved in a rebase. */
-const commitsIn = (context: Context, { position: { head, branch } }: Draft): Oid[] =>
-  commitsOutsideTasks(context, head, lastSeenTip(context.repository(), context.remote, branch));
+function commitsIn(context: Context, { position }: Draft): Oid[] {
+  const tip = lastSeenTip(context.repository(), context.remote, position.branch);
+  return commitsOutsideTasks(context, position, tip);
+}
 
-function commitsOutsideTasks(context: Context, head: Oid, tip: Oid | null): Oid[] {
+/** @param wasSubmitted a submit of them has stopped, so the agent has not only read them */
+function commitsOutsideTasks(
+  context: Context,
+  at: Pick<Position, "head" | "local">,
+  tip: Oid | null,
+  wasSubmitted = false,
+): Oid[] {
   const [clone, tasks] = [context.repository(), tasksOf(context).list()];
-  const commits = outsideTasks(clone, unlandedCommits(clone, tasks, head, tip), tasks);
-  if (commits.length === 0 || !isOnlyRead(clone, context.remote, head, commits)) return commits;
+  const commits = outsideTasks(clone, unlandedCommits(clone, tasks, at.head, tip), tasks);
+  if (commits.length === 0 || wasSubmitted) return commits;
+  if (!isOnlyRead(clone, context.remote, at, commits)) return commits;
   context.progress.warn(`no task includes the fetched ${describeCommit(clone, commits.at(-1)!)}.`);
   return [];
 }

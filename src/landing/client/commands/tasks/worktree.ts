@@ -224,9 +224,9 @@ function hasOwnCommits({ context, repository: { objects }, position, tip }: Work
 }
 
 /** Whether HEAD is on somebody else's commits, which it has not changed. */
-function isReading({ context, repository, position: { head, base }, tip }: Worktree): boolean {
-  const commits = unlandedCommits(repository, tasksOf(context).list(), head, tip);
-  return base === null && isOnlyRead(repository, context.remote, head, commits);
+function isReading({ context, repository, position, tip }: Worktree): boolean {
+  const commits = unlandedCommits(repository, tasksOf(context).list(), position.head, tip);
+  return position.base === null && isOnlyRead(repository, context.remote, position, commits);
 }
 
 /** The edits and commits that belong to no task, as a draft that has no ref yet. @throws `operation-in-progress` */

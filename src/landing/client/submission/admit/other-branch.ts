@@ -8,7 +8,7 @@ import { commitInfo, commitsBetween } from "../../../../git/history/history.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { isByUser, isCleanMerge } from "../../../clone/working-copy/fetched-commits.ts";
-import { trackedBy } from "../../../clone/working-copy/switch/lines.ts";
+import { currentLine, trackedBy } from "../../../clone/working-copy/switch/lines.ts";
 import { branchSettingAt } from "../../../settings/named-branch.ts";
 import { wasCreatedByPush } from "../../call/foreign-branch.ts";
 import { type BranchConfig, branchConfigAt } from "../../../settings/branch-config.ts";
@@ -31,6 +31,8 @@ export interface Branch {
 interface SharedBranch extends Branch {
   /** It is the default branch or the origin's HEAD, or has a queue. */
   readonly isLasting: boolean;
+  /** This clone has created it, so what others have added is part of its work. */
+  readonly isBegunHere: boolean;
 }
 
 /** The last commits of the tickets that the candidate is stacked on. */
@@ -104,15 +106,20 @@ async function examine(
   const choices = isBranchChosen ? [] : shared;
   const bases = branchedFrom(admission, request.candidate, new Set(added), choices);
   // Between lasting branches, only work for the one that the settings name is known to be no release.
-  const isFeature = usual.namedBy && session.queue.isDefault ||
-    !shared.some((one) => one.isLasting);
+  const clone = context.repository();
+  const started = currentLine(clone, context.remote)?.branch;
+  const isFeature = !shared.some((one) => one.isLasting) ||
+    usual.namedBy && session.queue.isDefault && !shared.some(({ name }) => name === started);
   const theirs = isFeature ? commitsBelow(admission, request.candidate, added, shared) : [];
   // On a feature branch, the user's own commits may be the first half of the task.
-  const foreign = theirs.filter((oid) =>
-    !isByUser(context.repository(), oid) ||
-    shared.some(({ tip, isLasting }) => isLasting && contains(context, tip, oid))
-  );
+  const foreign = theirs.filter((oid) => {
+    const holders = shared.filter(({ tip }) => contains(context, tip, oid));
+    return holders.some((one) => one.isLasting) ||
+      !isByUser(clone, oid) && !holders.some((one) => one.isBegunHere);
+  });
   const isForeign = foreign.length > 0;
+  const tracked = trackedBy(clone, context.remote, clone.head().branch);
+  const mayBeTakenOver = isForeign && shared.some((one) => one.name === tracked && !one.isLasting);
   const setAside = commandWithout(admission, request, isForeign ? foreign : theirs, Infinity);
   const names = [...new Set(shared.map(({ name }) => name))];
   return question(admission, request, isOwn ? null : config.method, {
@@ -120,6 +127,7 @@ async function examine(
     bases,
     setAside,
     isForeign,
+    mayBeTakenOver,
   });
 }
 
@@ -135,9 +143,11 @@ function commitsBelow(
   const own = added.filter((oid) => !theirs.includes(oid));
   let fork = candidate;
   while (own.includes(fork)) fork = commitInfo(clone.objects, fork).parents[0]!;
-  const tracksHead =
-    trackedBy(clone, context.remote, clone.head().branch) === session!.queue.defaultBranch!.head;
-  return own.some((oid) => !isMerge(clone, oid)) && (theirs.includes(fork) || tracksHead)
+  // A plain `git pull` merges the branch that HEAD tracks.
+  const tracked = trackedBy(clone, context.remote, clone.head().branch);
+  const isPulled = tracked === session!.queue.defaultBranch!.head &&
+    branches.some(({ name }) => name === tracked);
+  return own.some((oid) => !isMerge(clone, oid)) && (theirs.includes(fork) || isPulled)
     ? theirs
     : [];
 }
@@ -208,8 +218,8 @@ async function sharedAmong(
   const wanted = ["HEAD", ...branches.map(headOf), ...branches.map(queueOf)];
   const usual = session!.queue.defaultBranch!;
   const { refs } = await session!.origin.refs(wanted, context.signal);
+  const clone = context.repository();
   function isPushedOnlyFromHere({ ref }: Branch): boolean {
-    const clone = context.repository();
     const log = readReflog(clone, ref);
     // The host's button to update a branch adds such a merge.
     return wasCreatedByPush(log) &&
@@ -218,7 +228,7 @@ async function sharedAmong(
   return branches.filter((branch) => refs.has(headOf(branch))).flatMap((branch) => {
     const isLasting = [usual.branch, usual.head].includes(branch.name) || refs.has(queueOf(branch));
     return isLasting || pr === undefined && !isPushedOnlyFromHere(branch)
-      ? { ...branch, isLasting }
+      ? { ...branch, isLasting, isBegunHere: wasCreatedByPush(readReflog(clone, branch.ref)) }
       : [];
   });
 }
@@ -235,6 +245,8 @@ interface Answers {
   /** The command that leaves those commits out, and whether they are known to be no part of the task. */
   readonly setAside: string | null;
   readonly isForeign: boolean;
+  /** HEAD tracks somebody else's branch, which the agent may be finishing or only reading. */
+  readonly mayBeTakenOver: boolean;
 }
 
 /** @param method null for a branch without settings, which squashes nothing, so that only the branch is in question */
@@ -242,7 +254,7 @@ function question(
   { context, place, session }: Admission,
   request: SubmitRequest,
   method: BranchConfig["method"] | null,
-  { names, bases, setAside, isForeign }: Answers,
+  { names, bases, setAside, isForeign, mayBeTakenOver }: Answers,
 ): AgentqError {
   const again = submitFlags(request, context.repository().head().oid);
   const command = spell("submit", again, { merge: true });
@@ -252,14 +264,16 @@ function question(
   // Where the settings name a branch, only the user may choose another.
   const isNamed = Boolean(session!.queue.defaultBranch?.namedBy);
   // Commits with the user's address may be those of an agent with the same identity. Naming the branch vouches for them.
-  const condition = setAside && !isForeign && bases.length > 0 ? "Only if" : "If";
+  const isUndecided = mayBeTakenOver || !isForeign && bases.length > 0;
+  const condition = setAside && isUndecided ? "Only if" : "If";
+  const alone = mayBeTakenOver
+    ? "Only if those commits are another task's"
+    : `To land only your own work on ${place.branch}`;
   const hint = [
     ...isNamed
       ? []
       : ofBases.map((base) => `If your change is for ${base}, land it there: ${submitTo(base)}`),
-    ...setAside && isForeign
-      ? [`To land only your own work on ${place.branch}, run: ${setAside}`]
-      : [],
+    ...setAside && isForeign ? [`${alone}, run: ${setAside}`] : [],
     ...method === null
       ? [`Only if the user wants those commits on ${place.branch}, run: ${command}`]
       : [
