@@ -34,7 +34,7 @@ test("a script that is added later leaves no old output, and packages are instal
   shell(setup.run);
   const [original, first] = [read("one/index.js"), installedAt()];
 
-  runWith("mkdir -p node_modules/.client; touch node_modules/.client/new");
+  runWith("mkdir node_modules/.client && touch node_modules/.client/new");
   assert.deepEqual(fs.readdirSync(join(dir, "node_modules/.client")), ["new"]);
   assert.equal(installedAt(), first);
 

@@ -117,11 +117,14 @@ test("an install that cannot be separated from its build stays a check, and setu
   );
 });
 
-test("without a lock file, only the setup lets npm ask the registry about cached packages", () => {
-  for (const files of [node(BUILDS), node({}), node(BUILDS, { packageManager: "pnpm@9.0.0" })]) {
+test("without a lock file, only the setup asks the registry about cached packages", () => {
+  const others = ["pnpm@9.0.0", "yarn@1.22.22"].map((packageManager) =>
+    node(BUILDS, { packageManager })
+  );
+  for (const files of [node(BUILDS), node({}), ...others]) {
     const { setup, verify } = plan(files).settings;
     assert.doesNotMatch(setup.run, /--prefer-offline/);
-    assert.match(verify[0].run, /npm install( --no-package-lock)? --prefer-offline/);
+    assert.match(verify[0].run, /(npm|yarn) install( --no-package-lock)? --prefer-offline/);
   }
 });
 

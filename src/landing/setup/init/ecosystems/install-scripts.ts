@@ -70,7 +70,7 @@ const NPM_RECORD = "node_modules/.package-lock.json";
  */
 export function npmScriptsAgain(options: string): string {
   const changedPackages = `find node_modules/* -newer ${NPM_RECORD} 2>&1 | grep -q .`;
-  const deleteState = `find node_modules -type f -newer ${NPM_RECORD} -delete`;
+  const deleteState = `find node_modules -newer ${NPM_RECORD} '(' -type f -o -empty ')' -delete`;
   return `if ${changedPackages}; then npm ci${options}; else ${deleteState} && npm install --no-save${options}; fi`;
 }
 
