@@ -22,7 +22,7 @@ const PIP = { "pyproject.toml": LISTS, "tests/test_a.py": "", "tests/test_b.py":
 const UV = { ...PIP, "uv.lock": "" };
 
 type Steps = (string | object)[];
-type Job = Steps | { steps: Steps; services: object };
+type Job = Steps | { steps: Steps; services?: object; "runs-on"?: string[] };
 
 async function plan(files: Record<string, string>, ...jobs: Job[]) {
   const steps = jobs.map((job) => Array.isArray(job) ? { steps: job } : job).map((job) => ({
@@ -89,6 +89,9 @@ test("a CI that is not read in full only adds to the usual install", async () =>
     [[install, 'echo "PYTHONPATH=src" >> $GITHUB_ENV', "pytest"]],
     [[install, { uses: "./.github/actions/setup" }, "pytest"]],
     [[install, { uses: "conda-incubator/setup-miniconda@v3" }, "pytest"]],
+    [[install, { uses: "acme/actions/setup-python-env@v1" }, "pytest"]],
+    [[install, { run: "pip install six", "working-directory": "tests" }, "pytest"]],
+    [["tox"], [install, "pytest -k imports"]],
     [[install, "flit install", "pytest"]],
     [[install, "python setup.py develop", "pytest"]],
     [[install, "pip install dist/*.whl", "pytest"]],
@@ -115,6 +118,82 @@ test("a CI that is not read in full only adds to the usual install", async () =>
       [["uv run --group style --with six==1.0 pytest"], ["uv run pytest"]],
     ]
   ) assert.deepEqual((await plan(UV, ...jobs)).installs, ["uv sync --locked --extra test"]);
+});
+
+test("known actions, and those after the last command, leave the install exact", async () => {
+  const steps = [
+    { uses: "actions/checkout@v4" },
+    { uses: "astral-sh/setup-uv@v6" },
+    "uv run pytest",
+  ];
+  const { installs } = await plan(UV, [...steps, { uses: "acme/report@v1" }]);
+  assert.deepEqual(installs, ["uv sync --locked"]);
+});
+
+test("an install outside the package's folder, or an unknown image, keeps the usual lists", async () => {
+  const lists = { "requirements.txt": "six", "requirements-dev.txt": "pytest", "test_a.py": "" };
+  const script = ["pip install -r requirements-dev.txt", "pytest"];
+  const backend = Object.fromEntries(Object.entries(lists).map(([a, b]) => [`backend/${a}`, b]));
+  const steps = ["pip install -r backend/requirements.txt", ["cd backend", ...script].join("\n")];
+  assert.match((await plan(backend, steps)).installs.join(), /-r requirements.txt/);
+
+  for (const [image, isUsual] of [["python:3.12", false], ["$CI_REGISTRY_IMAGE", true]]) {
+    const ci = JSON.stringify({ image, test: { script } });
+    const { installs } = await plan({ ...lists, ".gitlab-ci.yml": ci });
+    assert.equal(installs.join().includes("-r requirements.txt"), isUsual, ci);
+  }
+});
+
+test("a job that tests with pip does not displace the tool of the other jobs", async () => {
+  const withPip = ["pip install .[test]", "pytest"];
+  const locked = await plan(UV, withPip, ["uv sync --locked", "uv run pytest"]);
+  assert.match(locked.installs[0], /^uv sync --locked/);
+  assert.match(
+    (await plan(UV, withPip, ["uv run --group style ruff check"])).checks.join(),
+    /ruff/,
+  );
+  const poetry = await plan({ ...PIP, "poetry.lock": "" }, withPip, [
+    "poetry install",
+    "ruff check",
+  ]);
+  assert.match(poetry.installs[0], /^poetry install/);
+});
+
+test("a linter is installed although the tests do without its list", async () => {
+  const lint = ["uv run --extra dev mypy ."];
+  const inExtra = LISTS.replace('csv = ["fastcsv"]', 'dev = ["mypy"]');
+  const extra = await plan({ ...UV, "pyproject.toml": inExtra }, ["uv run pytest"], lint);
+  assert.match(extra.checks.join(), /--extra dev mypy/);
+
+  const inGroup = { "pyproject.toml": LISTS.replace('dev = ["pytest"]', 'dev = ["mypy"]') };
+  for (
+    const [lock, tests, linter] of [
+      ["uv.lock", ["uv run --no-dev --extra test pytest"], ["uv run mypy ."]],
+      ["poetry.lock", ["poetry install --without dev -E test", "pytest"], [
+        "poetry install",
+        "mypy .",
+      ]],
+    ] as [string, string[], string[]][]
+  ) {
+    const { installs, checks } = await plan({ ...PIP, ...inGroup, [lock]: "" }, tests, linter);
+    assert.doesNotMatch(installs.join(), /--no-dev|--without/);
+    assert.match(checks.join(), /mypy/);
+  }
+});
+
+test("Poetry's installs add up, and conflicting extras do not", async () => {
+  const inParts = ["poetry install --only main", "poetry install --only dev", "pytest"];
+  assert.doesNotMatch((await plan({ ...PIP, "poetry.lock": "" }, inParts)).installs[0], /--only/);
+  const conflicts = `${LISTS}[tool.uv]\nconflicts = [[{ extra = "csv" }, { extra = "test" }]]`;
+  const inTurn = ["csv", "test"].flatMap((name) => [`uv sync --extra ${name}`, "uv run pytest"]);
+  const { installs } = await plan({ ...UV, "pyproject.toml": conflicts }, inTurn);
+  assert.deepEqual(installs, ["uv sync --locked --extra csv"]);
+});
+
+test("a self-hosted job is followed only if no other runs the tests", async () => {
+  const gpu = { "runs-on": ["self-hosted", "gpu"], steps: ["uv run --extra csv pytest"] };
+  assert.match((await plan(UV, gpu)).installs[0], /csv/);
+  assert.doesNotMatch((await plan(UV, gpu, ["uv run pytest"])).installs[0], /csv/);
 });
 
 test("all extras or groups keep their exceptions", async () => {

@@ -23,7 +23,7 @@ const stepSchema = z.object({
 const jobSchema = z.object({
   ...conditions,
   defaults,
-  "runs-on": text,
+  "runs-on": anything,
   strategy: z.catch(z.object({ matrix: z.record(z.string(), z.catch(z.array(scalar), [])) }), {
     matrix: {},
   }),
@@ -94,11 +94,16 @@ function usesSecrets(user: string, ...values: unknown[]): string | null {
 const ROUTINE =
   /checkout|cache|setup|toolchain|install-action|upload-|codecov|coveralls|paths-filter|harden-runner|alls-green/i;
 
+/** Actions that install none of a project's packages. */
+const INSTALLS_NOTHING =
+  /^$|^(actions|astral-sh|codecov|coverallsapp|step-security)\/|\/(install-poetry|(actions|setup)-poetry|setup-cached-uv)@/;
+
 function readJob(source: string, name: string, workflow: Workflow, job: Job): CiJob {
   const env = { ...workflow.env, ...job.env };
   const folder = (job.defaults ?? workflow.defaults)?.run["working-directory"] ?? "";
-  const isOtherSystem = /windows|macos/i.test(job["runs-on"]);
+  const isOtherSystem = /windows|macos/i.test(text.parse(job["runs-on"]));
   const optional = isOtherSystem ? OPTIONAL.otherSystem : whyOptional(job, job);
+  const preparing = job.steps.slice(0, job.steps.findLastIndex(({ run }) => run !== "") + 1);
 
   function readStep(step: Step): CiStep[] {
     if (step.run === "") {
@@ -130,7 +135,8 @@ function readJob(source: string, name: string, workflow: Workflow, job: Job): Ci
       ? [{ action: job.uses.replace(/@.*/, ""), prepares: false }]
       : job.steps.flatMap(readStep),
     hasUnreadInstall: Boolean(job.container) ||
-      job.steps.some(({ uses }) => /^\.\/|conda|mamba/.test(uses)),
+      preparing.some(({ uses }) => !INSTALLS_NOTHING.test(uses)),
+    isSelfHosted: JSON.stringify(job["runs-on"] ?? "").includes("self-hosted"),
   };
 }
 

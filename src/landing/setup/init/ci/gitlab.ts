@@ -19,12 +19,16 @@ const jobSchema = z.object({
   when: anything,
   allow_failure: anything,
   services: z.catch(z.array(z.union([z.string(), z.object({ name: z.string() })])), []),
+  image: anything,
   secrets: anything,
   id_tokens: anything,
   environment: anything,
 });
 
 type Job = z.output<typeof jobSchema>;
+
+/** Images that have none of a project's packages. */
+const PLAIN_IMAGE = /^(python|ghcr\.io\/astral-sh\/uv)(:|$)/;
 
 export function gitlabJobs(source: string, document: unknown): CiJob[] {
   const top = mapping.safeParse(document).data ?? {};
@@ -42,6 +46,7 @@ export function gitlabJobs(source: string, document: unknown): CiJob[] {
   }
 
   const shared = {
+    image: top.image,
     services: top.services,
     before_script: top.before_script,
     ...settings("default"),
@@ -65,6 +70,7 @@ export function gitlabJobs(source: string, document: unknown): CiJob[] {
           needs: null,
           optional: whyOptional(job),
         }],
+        hasUnreadInstall: !PLAIN_IMAGE.test(String(job.image)),
       };
     });
   const includes = {

@@ -8,8 +8,10 @@ export interface CiJob {
   /** Why its builds and tests cannot run on a lander. */
   readonly needs: string | null;
   readonly steps: readonly CiStep[];
-  /** Its image, a conda action or an action of its own repository may install anything. */
+  /** Its image, or an action that is not known, may install anything. */
   readonly hasUnreadInstall?: boolean;
+  /** It runs on the team's own machines, which may have hardware that a lander lacks. */
+  readonly isSelfHosted?: boolean;
 }
 
 export type CiStep = ShellStep | ActionStep;

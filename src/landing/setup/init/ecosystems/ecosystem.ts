@@ -5,7 +5,7 @@ import type { CheckKind } from "../kinds.ts";
 import type { Project } from "../project.ts";
 import type { Reached } from "../reach.ts";
 
-export interface ReachedJob extends Pick<CiJob, "needs" | "hasUnreadInstall"> {
+export interface ReachedJob extends Pick<CiJob, "needs" | "hasUnreadInstall" | "isSelfHosted"> {
   readonly commands: readonly Reached[];
 }
 

@@ -73,6 +73,9 @@ export function findPackages(project: Project, jobs: readonly CiJob[] = []): Fou
       .map(({ words }) => words.join(" "));
     const ciJobs = jobs.map((job, index) => ({
       ...job,
+      // pip fills the job's one environment from any folder.
+      hasUnreadInstall: job.hasUnreadInstall ||
+        reached[index]!.some((one) => one.folder !== folder && /\bpip3? install\b/.test(one.text)),
       commands: reached[index]!.flatMap((one) => {
         const below = pathWithin(folder, one.folder);
         return below === null ? [] : [{ ...one, folder: below }];

@@ -3,6 +3,7 @@ import { isHarmless } from "../kinds.ts";
 import type { Project } from "../project.ts";
 import type { Reached } from "../reach.ts";
 import { flagsWithValues, type ReachedJob, systemTestsIn } from "./ecosystem.ts";
+import { readPyproject } from "./python-manifest.ts";
 
 export const LINTERS = /^(ruff|mypy|(based)?pyright|ty|flake8|pylint|black|isort)$/;
 export const PROJECT = /^\.\/?(\[|$)/;
@@ -23,6 +24,7 @@ export interface CiTests {
   readonly installs: readonly CiInstall[];
   /** The call of pytest or Django. */
   readonly call: readonly string[];
+  readonly isSelfHosted: boolean;
   /** How far below the top folder the tests are that it names. */
   readonly depth: number;
   /** The paths and markers that it selects. */
@@ -151,10 +153,13 @@ function installsIn(files: Project, commands: readonly Reached[]): CiInstall[] {
 }
 
 /** Null for a job that does not run the tests. */
-function testsOf(files: Project, { commands, hasUnreadInstall }: ReachedJob): CiTests | null {
+function testsOf(files: Project, job: ReachedJob): CiTests | null {
+  const { commands, hasUnreadInstall, isSelfHosted = false } = job;
   const call = commands.find(({ words }) => isTestCall(words))?.words;
   if (call === undefined) return null;
-  const upToTests = commands.slice(0, commands.findLastIndex(({ words }) => isTestCall(words)) + 1);
+  // Extras that exclude each other are installed and tested in turn.
+  const find = readPyproject(files).tool.uv?.conflicts ? "findIndex" : "findLastIndex";
+  const upToTests = commands.slice(0, commands[find](({ words }) => isTestCall(words)) + 1);
   const installs = installsIn(files, upToTests);
   // `uv run` installs too.
   if (call[0] === "uv" && !call.includes("--no-sync")) {
@@ -169,6 +174,7 @@ function testsOf(files: Project, { commands, hasUnreadInstall }: ReachedJob): Ci
   return {
     installs,
     call,
+    isSelfHosted,
     depth: Math.max(0, ...paths.map((path) => path.split(/\w\/\w/).length - 1)),
     suite: [...paths, ...flagsWithValues(command, ["-m"])].join(" "),
     isWhole: !hasUnreadInstall && upToTests.every(isRead) &&
@@ -182,7 +188,7 @@ export const isLinter = (words: readonly string[]): boolean =>
 const hasPart = (installs: readonly CiInstall[], part: readonly string[]): boolean =>
   installs.some(({ parts }) => parts.some((one) => one.join() === part.join()));
 
-/** The jobs whose tests can run here. The first is the one to follow: it names the fewest tests, and installs the most. */
+/** The jobs whose tests can run here. The first is the one to follow: it names the fewest tests, needs no special machine, and installs the most. */
 export function ciTests(files: Project, jobs: readonly ReachedJob[]): CiTests[] {
   const tests = jobs.flatMap((job) => job.needs === null && testsOf(files, job) || [])
     .filter(({ suite }) => suite.includes("not ") || systemTestsIn(suite) === null);
@@ -191,7 +197,8 @@ export function ciTests(files: Project, jobs: readonly ReachedJob[]): CiTests[] 
     return text.includes("--all-extras") ? Infinity : text.match(CHOOSES_LIST)?.length ?? 0;
   };
   const [first, ...rest] = tests.sort((a, b) =>
-    a.depth - b.depth || breadth(b) - breadth(a) || Number(b.isWhole) - Number(a.isWhole)
+    a.depth - b.depth || Number(a.isSelfHosted) - Number(b.isSelfHosted) ||
+    breadth(b) - breadth(a) || Number(b.isWhole) - Number(a.isWhole)
   );
   if (first === undefined) return [];
   // What another job with the same tests does without may be for one version of Python. An extra is for all.

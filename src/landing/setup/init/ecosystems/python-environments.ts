@@ -66,9 +66,13 @@ export function environmentOf(files: Project, wanted: Wanted): Environment & { i
   // An install that is not editable may leave a copy of the sources in `build`, where a linter finds it.
   const misleadsLinter = wanted.tools.length > 1 &&
     followed.some(({ parts }) => parts.some(([first = ""]) => PROJECT.test(first)));
-  return lacksTool || misleadsLinter ? usual : { ...exact, isExact: true };
+  // A linter may be in a group that the tests do without, and Poetry keeps what an earlier call has installed.
+  const omitsNeededGroup = followed.at(-1)!.parts.some(([flag = ""]) => OMITS_GROUP.test(flag)) &&
+    (wanted.tools.length > 1 || installer === "poetry" && followed.length > 1);
+  return lacksTool || misleadsLinter || omitsNeededGroup ? usual : { ...exact, isExact: true };
 }
 
+const OMITS_GROUP = /^--(no-(dev|group|default-groups)|without|only)$/;
 const LEAVES_OUT = /^--(no-(?!extra|deps)|without$|only$)/;
 
 function additionsOf(install: CiInstall): CiInstall {
@@ -86,7 +90,7 @@ function tellsAll(
   followed: readonly CiInstall[],
 ): boolean {
   if (!ci?.isWhole || followed.length < ci.installs.length) return false;
-  const suiteIsElsewhere = ci.depth > 0 &&
+  const suiteIsElsewhere = (ci.depth > 0 || ci.call.includes("-k")) &&
     ciCommands.some((line) => /\b([tn]ox|hatch)\b/.test(line));
   if (suiteIsElsewhere) return false;
   return installer === "pip" ? followed.some(namesProject) : followed.length > 0;
@@ -96,7 +100,8 @@ function installerOf(files: Project, { ci, ciCommands }: Wanted): Installer {
   const { project, tool } = readPyproject(files);
   const calls = (pattern: RegExp) => ciCommands.some((line) => pattern.test(line));
   const usesOnlyPip = ci?.isWhole && ci.installs.some(namesProject) &&
-    ci.installs.every(({ line }) => !/^(uv|poetry) /.test(line));
+    ci.installs.every(({ line }) => !/^(uv|poetry) /.test(line)) &&
+    !calls(/^(uv (sync|run)|poetry (install|sync))\b/);
   if (usesOnlyPip) return "pip";
   if (files.has("poetry.lock") && calls(/^poetry (install|sync)\b/)) return "poetry";
   const needsUv = tool.uv?.workspace ?? tool.uv?.sources;
@@ -124,14 +129,19 @@ function optionsOf(installs: readonly CiInstall[], usual: readonly string[][]): 
 /** The text of the project's dependencies, with the extras and groups that these words choose. */
 function declaredBy(files: Project, words: readonly string[]): string {
   const { project, "dependency-groups": groups } = readPyproject(files);
-  const names = words.flatMap((word) => word.split(/[\s,[\]]/));
-  const chosen = (lists: Record<string, unknown> = {}, all: string) =>
-    Object.entries(lists).filter(([name]) => names.includes(name) || names.includes(all));
+  const namesGroup = (index: number): boolean => /^--(group|with|only)$/.test(words[index - 1]!);
+  function chosen(lists: Record<string, unknown> = {}, kind: "extras" | "groups"): unknown[] {
+    const names = words.filter((_, index) => namesGroup(index) === (kind === "groups"))
+      .flatMap((word) => word.split(/[\s,[\]]/));
+    return Object.entries(lists)
+      .filter(([name]) => names.includes(name) || words.includes(`--all-${kind}`))
+      .map(([, list]) => list);
+  }
   return JSON.stringify([
     words,
     project?.dependencies,
-    chosen(project?.["optional-dependencies"], "--all-extras").map(([, list]) => list),
-    chosen(groups, "--all-groups").map(([, list]) => list),
+    chosen(project?.["optional-dependencies"], "extras"),
+    chosen(groups, "groups"),
   ]);
 }
 
@@ -168,7 +178,7 @@ function uv(
   ]);
   const flags = options.filter(([flag]) => flag !== "--with").flat();
   const added = options.filter(([flag]) => flag === "--with").flatMap((part) => part.slice(1));
-  const declared = declaredBy(files, [...flags, ...added, "dev"]) +
+  const declared = declaredBy(files, [...flags, ...added, "--group", "dev"]) +
     JSON.stringify(tool.uv?.["dev-dependencies"] ?? []);
   if (framework === "pytest" && !mentions(declared, framework)) added.push(framework);
   const sync = commandLine(["uv", "sync", ...flags]);
@@ -231,7 +241,7 @@ function poetry(
     ],
     build: buildWithPip(BUILD_OWN) + buildRoot,
     inputs: ["poetry.lock", "/poetry.toml"],
-    declared: declaredBy(files, [...flags, "dev"]) + JSON.stringify(tool.poetry ?? {}),
+    declared: declaredBy(files, [...flags, "--with", "dev"]) + JSON.stringify(tool.poetry ?? {}),
     isInstalled,
   };
 }
