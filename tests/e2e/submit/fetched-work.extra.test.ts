@@ -186,6 +186,14 @@ test("the first hint keeps a branch that was merged, and a reviewer's commit on 
     assert.deepEqual(files(), ["draft", "one", "suggestion", "three", "two"]);
   }));
 
+test("a colleague's branch that was rewritten since it was read is no unfinished work", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada(PUSH_TOPIC);
+    await ben("git fetch; git switch topic");
+    await ada("git switch topic; git commit -q --amend -m Reworded; git push -f origin topic");
+    await ben("git fetch; agentq start; agentq wait");
+  }));
+
 test("wait reports a colleague's commit that was merged by a fast-forward, or whose submit stopped", () =>
   withWorld(async ({ ada, ben }) => {
     await ada(PUSH_TOPIC);

@@ -314,6 +314,20 @@ test("a hotfix that was begun elsewhere stays on main, and a release in the back
     assert.deepEqual(filesOf(origin, "dev"), ["feature", "later", "unreleased"]);
   }));
 
+test("a release branch, and a release that somebody else has just made, bind no worktree", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    await ben(`${cloneInto("late", "git clone -q --depth 1")}; agentq start`);
+    await ben(`${cloneInto("single", "git clone -q --single-branch")}; git switch -c rc
+      git pull -q origin dev; save Bump version; agentq submit --branch main --merge --include @~`);
+    await ben("cd ~/single; echo x > one; agentq submit -m One --flatten");
+    await ben("cd ~/late; save Notes notes; agentq submit --branch main --merge");
+    await ben("cd ~/late; echo x > two; agentq submit -m Two --flatten");
+    assert.deepEqual(filesOf(origin, "main"), ["notes", "unreleased", "version"]);
+    await ada("agentq start; test -f one; test -f two");
+  }));
+
 test("a worktree that was started on main brings main along to dev", () =>
   withWorld(async (world) => {
     const { ada, origin } = world;

@@ -26,6 +26,7 @@ import {
 } from "../../clone/working-copy/switch/notes.ts";
 import { lastNamedBranch, lastSeenHead } from "../../clone/working-copy/last-seen-default.ts";
 import { defaultBranchIn } from "../../queue/chain/default-branch.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
 import type { ResultDocument } from "../../reports/documents/result-schema.ts";
 import type { QueueFacts } from "./choose-queue.ts";
 import type { Context } from "./context.ts";
@@ -111,12 +112,18 @@ export async function usualBranch(context: Context): Promise<string> {
   return defaultBranchIn(await origin.refs(["refs/heads/main"], context.signal)).branch;
 }
 
+interface Submitted {
+  readonly result: ResultDocument;
+  /** With `--merge`, the tip of the target that the clone knew before the submit. */
+  readonly mergedInto: Oid | null;
+}
+
 /**
  * Records that HEAD is for the branch that the call named, unless git's configuration says what HEAD tracks.
  * A failure is only a warning.
- * @param submit the result if HEAD was submitted there. After a release, the worktree stays as it is.
+ * @param submit set if HEAD was submitted there. After a release, the worktree stays as it is.
  */
-export async function noteLine(context: Call<unknown>, submit?: ResultDocument): Promise<void> {
+export async function noteLine(context: Call<unknown>, submit?: Submitted): Promise<void> {
   const { remote, branch } = context;
   const repository = context.repository();
   const { objects, gitDir } = repository;
@@ -134,8 +141,7 @@ export async function noteLine(context: Call<unknown>, submit?: ResultDocument):
       const released = lastSeenTip(repository, remote, usual);
       if (released && isAncestor(objects, head, released)) return;
       const isNamed = lastNamedBranch(repository, printableRemote(context)) !== null;
-      const before = submit.tip && objects.has(submit.tip) ? submit.tip : tip;
-      if (isNamed && await bringsCommitsOf(context, usual, before, submit.ticket !== null)) return;
+      if (isNamed && await isRelease(context, usual, submit, tip)) return;
     }
     const [fork] = mergeBases(objects, tip, head);
     if (fork === undefined || local === `refs/heads/${usual}`) return;
@@ -146,30 +152,34 @@ export async function noteLine(context: Call<unknown>, submit?: ResultDocument):
   }
 }
 
-/**
- * Whether HEAD has commits of `branch` that `base` lacks, as a release has.
- * @param isOnline whether to ask the origin if the clone keeps no copy of that branch
- */
-async function bringsCommitsOf(
+/** Whether HEAD has commits of `usual` that the target lacks, or has no change for it at all. */
+async function isRelease(
   context: Context,
-  branch: string,
-  base: Oid,
-  isOnline: boolean,
+  usual: string,
+  { result, mergedInto }: Submitted,
+  tip: Oid,
 ): Promise<boolean> {
+  if (result.reason === REASONS.nothing) return true;
   const clone = context.repository();
   const { objects } = clone;
-  const head = clone.head().oid!;
-  const brought = commitsBetween(objects, base, head);
-  const seen = lastSeenTip(clone, context.remote, branch);
-  if (seen) return mergeBases(objects, seen, head).some((oid) => brought.includes(oid));
+  // Somebody else may have released the same commits since the clone last looked.
+  const base = mergedInto ?? (result.tip && objects.has(result.tip) ? result.tip : tip);
+  const brought = new Set(commitsBetween(objects, base, clone.head().oid!));
+  const oldest = [...brought].filter((oid) =>
+    !commitInfo(objects, oid).parents.some((parent) => brought.has(parent))
+  );
+  const seen = lastSeenTip(clone, context.remote, usual);
+  if (seen && oldest.some((oid) => isAncestor(objects, oid, seen))) return true;
 
+  // The clone's copy of that branch may be old or missing.
   const { sortByOrigin } = await import("../../integrate/provenance/fetched.ts");
-  const { made } = sortByOrigin(clone, brought);
-  let fork = head;
-  while (made.includes(fork)) fork = commitInfo(objects, fork).parents[0]!;
-  if (!isOnline || !brought.includes(fork)) return false;
+  const { made } = sortByOrigin(clone, oldest);
+  const others = oldest.filter((oid) => !made.includes(oid));
+  if (others.length === 0 || result.ticket === null) return false;
   const origin = await context.origin();
-  const ref = `refs/heads/${branch}`;
-  const tip = (await origin.refs([ref], context.signal)).refs.get(ref);
-  return tip !== undefined && await reaches(context, origin, tip, fork);
+  const ref = `refs/heads/${usual}`;
+  const current = (await origin.refs([ref], context.signal)).refs.get(ref);
+  if (current === undefined || current === seen) return false;
+  for (const oid of others) if (await reaches(context, origin, current, oid)) return true;
+  return false;
 }

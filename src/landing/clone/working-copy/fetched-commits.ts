@@ -1,5 +1,6 @@
 /** Tells the agent's unfinished commits from those that it has only fetched. */
 import { parseIdentity } from "../../../git/objects/identity.ts";
+import { readReflog } from "../../../git/refs/reflog.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { overlay } from "../../../merge/overlay.ts";
@@ -36,10 +37,11 @@ export function isOnlyRead(
 ): boolean {
   const published = clone.refs.get(`refs/remotes/${remote}/HEAD`);
   if (published && holds(clone, published, head)) return true;
-  // A local branch that is ahead of its upstream has merged them, if only by a fast-forward.
+  // A fast-forward beyond the local branch's upstream is a merge too.
   const tracked = trackedBy(clone, remote, local);
   const upstream = tracked && lastSeenTip(clone, remote, tracked);
-  if (upstream && !holds(clone, upstream, head)) return false;
+  const isAhead = upstream && !holds(clone, upstream, head);
+  if (isAhead && /^(merge|pull)\b/.test(readReflog(clone, local!)[0]?.message ?? "")) return false;
   const all = [...new Set([...commits, head])];
   return !commits.some((oid) => isByUser(clone, oid)) &&
     sortByOrigin(clone, all).fetched.length === all.length;

@@ -23,6 +23,7 @@ import {
   type Task,
 } from "../../../clone/tasks/task.ts";
 import type { SyncDocument } from "../../../clone/working-copy/schemas.ts";
+import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { readNotes, writeNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { callOn, ownTasks } from "./find.ts";
 import { refreshFrom, refreshWaiting, unseenRefusals } from "./reminders.ts";
@@ -32,6 +33,7 @@ interface SubmitOptions {
   readonly candidate?: string | undefined;
   readonly pr?: number | undefined;
   readonly replace?: number | string | undefined;
+  readonly merge?: boolean | undefined;
   readonly noWait: boolean;
   readonly background?: boolean | undefined;
 }
@@ -56,6 +58,9 @@ export async function aroundSubmit(
     await (await import("./carry.ts")).assertFixIsHere(context);
   }
 
+  const mergedInto = options.merge && context.branch !== null
+    ? lastSeenTip(repository, context.remote, context.branch)
+    : null;
   let reminders: string[] = [];
   let isReceived = false;
   let pending: PendingTicket | undefined;
@@ -63,7 +68,7 @@ export async function aroundSubmit(
   context.report = async (document, details) => {
     if (isOfHead && !isReadOnly(repository.gitDir)) {
       writeNotes(repository, { ...readNotes(repository), restored: undefined });
-      await noteLine(context, document);
+      await noteLine(context, { result: document, mergedInto });
     }
     const advisesWait = options.background === true && document.reason === "queued";
     const left = advisesWait ? pending : undefined;

@@ -115,7 +115,7 @@ async function examine(
   const foreign = theirs.filter((oid) => {
     const holders = shared.filter(({ tip }) => contains(context, tip, oid));
     return holders.some((one) => one.isLasting) ||
-      !isByUser(clone, oid) && !holders.some((one) => one.isBegunHere);
+      !isByUser(clone, oid) && !holders.every((one) => one.isBegunHere);
   });
   const isForeign = foreign.length > 0;
   const tracked = trackedBy(clone, context.remote, clone.head().branch);
