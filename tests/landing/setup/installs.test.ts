@@ -126,6 +126,8 @@ test("without a lock file, only the setup asks the registry about cached package
     assert.doesNotMatch(setup.run, /--prefer-offline/);
     assert.match(verify[0].run, /(npm|yarn) install( --no-package-lock)? --prefer-offline/);
   }
+  const { verify } = plan(node(BUILDS, { packageManager: "yarn@4.5.0" })).settings;
+  assert.doesNotMatch(verify[0].run, /--prefer-offline/);
 });
 
 test("a project without install scripts installs again only once a task has added one", (t) => {

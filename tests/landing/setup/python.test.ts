@@ -137,7 +137,12 @@ test("an install outside the package's folder, or an unknown image, keeps the us
   const steps = ["pip install -r backend/requirements.txt", ["cd backend", ...script].join("\n")];
   assert.match((await plan(backend, steps)).installs.join(), /-r requirements.txt/);
 
-  for (const [image, isUsual] of [["python:3.12", false], ["$CI_REGISTRY_IMAGE", true]]) {
+  for (
+    const [image, isUsual] of [["python:3.12", false], [{ name: "python" }, false], [
+      "$CI_REGISTRY_IMAGE",
+      true,
+    ]]
+  ) {
     const ci = JSON.stringify({ image, test: { script } });
     const { installs } = await plan({ ...lists, ".gitlab-ci.yml": ci });
     assert.equal(installs.join().includes("-r requirements.txt"), isUsual, ci);
@@ -179,6 +184,17 @@ test("a linter is installed although the tests do without its list", async () =>
     assert.doesNotMatch(installs.join(), /--no-dev|--without/);
     assert.match(checks.join(), /mypy/);
   }
+});
+
+test("Poetry leaves out a group without a linter, and a project that is no package", async () => {
+  const files = { ...PIP, "poetry.lock": "" };
+  const { installs } = await plan(files, ["poetry install --without docs", "pytest", "ruff check"]);
+  assert.deepEqual(installs, ["poetry install --without docs"]);
+
+  const unread = [{ uses: "acme/setup@v1" }, "poetry install --no-root", "pytest"];
+  assert.match((await plan(files, unread)).installs[0], /--no-root/);
+  const withPackage = await plan({ ...files, "src/shop/__init__.py": "" }, unread);
+  assert.doesNotMatch(withPackage.installs[0], /--no-root/);
 });
 
 test("Poetry's installs add up, and conflicting extras do not", async () => {

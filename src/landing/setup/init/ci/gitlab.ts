@@ -19,7 +19,10 @@ const jobSchema = z.object({
   when: anything,
   allow_failure: anything,
   services: z.catch(z.array(z.union([z.string(), z.object({ name: z.string() })])), []),
-  image: anything,
+  image: z.catch(
+    z.union([z.string(), z.pipe(z.object({ name: z.string() }), z.transform(({ name }) => name))]),
+    "",
+  ),
   secrets: anything,
   id_tokens: anything,
   environment: anything,
@@ -70,7 +73,7 @@ export function gitlabJobs(source: string, document: unknown): CiJob[] {
           needs: null,
           optional: whyOptional(job),
         }],
-        hasUnreadInstall: !PLAIN_IMAGE.test(String(job.image)),
+        hasUnreadInstall: !PLAIN_IMAGE.test(job.image),
       };
     });
   const includes = {

@@ -20,6 +20,7 @@ import {
 import {
   filesReadFrom,
   hasManifest,
+  hasPoetryPackage,
   mentions,
   readPyproject,
   REQUIREMENTS,
@@ -56,7 +57,10 @@ export function environmentOf(files: Project, wanted: Wanted): Environment & { i
   const make = { uv, poetry, pip }[installer];
   const followed = wanted.ci?.installs.filter((one) => one.installer === installer) ?? [];
   const [framework = ""] = wanted.tools;
-  const usual = { ...make(files, framework, followed.map(additionsOf), true), isExact: false };
+  const usual = {
+    ...make(files, framework, followed.map((one) => additionsOf(files, one)), true),
+    isExact: false,
+  };
   if (!tellsAll(wanted, installer, followed)) return usual;
   const exact = make(files, framework, followed, false);
   // The CI's linters share the environment of the tests. uv adds what each of them needs by itself.
@@ -66,19 +70,37 @@ export function environmentOf(files: Project, wanted: Wanted): Environment & { i
   // An install that is not editable may leave a copy of the sources in `build`, where a linter finds it.
   const misleadsLinter = wanted.tools.length > 1 &&
     followed.some(({ parts }) => parts.some(([first = ""]) => PROJECT.test(first)));
-  // A linter may be in a group that the tests do without, and Poetry keeps what an earlier call has installed.
-  const omitsNeededGroup = followed.at(-1)!.parts.some(([flag = ""]) => OMITS_GROUP.test(flag)) &&
-    (wanted.tools.length > 1 || installer === "poetry" && followed.length > 1);
-  return lacksTool || misleadsLinter || omitsNeededGroup ? usual : { ...exact, isExact: true };
+  const isTooNarrow = omitsNeededGroup(files, followed, wanted.tools.slice(1));
+  return lacksTool || misleadsLinter || isTooNarrow ? usual : { ...exact, isExact: true };
 }
 
-const OMITS_GROUP = /^--(no-(dev|group|default-groups)|without|only)$/;
+/** Whether the last install may leave out a linter, or what an earlier call of Poetry has installed. */
+function omitsNeededGroup(
+  files: Project,
+  installs: readonly CiInstall[],
+  linters: readonly string[],
+): boolean {
+  const { tool, "dependency-groups": groups } = readPyproject(files);
+  const tables: Record<string, unknown> = { ...groups, ...Object(tool.poetry?.group) };
+  const hasLinter = (name: string): boolean =>
+    linters.some((linter) =>
+      name === "dev" || mentions(JSON.stringify(tables[name] ?? ""), linter)
+    );
+  return installs.at(-1)!.parts.some(([flag = "", names = ""]) => {
+    if (/^--(without|only)$/.test(flag) && installs.length > 1) return true;
+    if (/^--(without|no-group)$/.test(flag)) return names.split(",").some(hasLinter);
+    return /^--(no-dev|no-default-groups|only)$/.test(flag) && linters.length > 0;
+  });
+}
+
 const LEAVES_OUT = /^--(no-(?!extra|deps)|without$|only$)/;
 
-function additionsOf(install: CiInstall): CiInstall {
+function additionsOf(files: Project, install: CiInstall): CiInstall {
   const hasAllGroups = install.parts.flat().includes("--all-groups");
+  const isKept = (flag: string): boolean =>
+    flag === "--no-root" ? !hasPoetryPackage(files) : hasAllGroups && flag === "--no-group";
   const parts = install.parts
-    .filter(([flag = ""]) => !LEAVES_OUT.test(flag) || hasAllGroups && flag === "--no-group")
+    .filter(([flag = ""]) => !LEAVES_OUT.test(flag) || isKept(flag))
     .map((part) => PROJECT.test(part[0]!) ? ["-e", ...part] : part);
   return { ...install, parts };
 }

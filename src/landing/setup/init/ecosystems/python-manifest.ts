@@ -35,6 +35,14 @@ export function hasManifest({ has, read }: Project, path: string): boolean {
   return has(path) && /^\s*$|setuptools|distutils|\bimport\b.*\bsetup\b/.test(read(path));
 }
 
+/** Whether Poetry finds a package to install. Otherwise it fails without `--no-root`. */
+export function hasPoetryPackage(files: Project): boolean {
+  const { project, tool: { poetry } } = readPyproject(files);
+  const name = String(project?.name ?? poetry?.name).toLowerCase().replace(/[-_.]+/g, "_");
+  return poetry?.packages !== undefined ||
+    [name, `src/${name}`].some((path) => files.has(path) || files.has(`${path}.py`));
+}
+
 export const mentions = (text: string, name: string): boolean =>
   new RegExp(`(?<![\\w.-])${name}(?![\\w-])`, "i").test(text);
 
