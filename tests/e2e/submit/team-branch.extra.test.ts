@@ -322,10 +322,23 @@ test("a release branch, and a release that somebody else has just made, bind no 
     await ben(`${cloneInto("single", "git clone -q --single-branch")}; git switch -c rc
       git pull -q origin dev; save Bump version; agentq submit --branch main --merge --include @~`);
     await ben("cd ~/single; echo x > one; agentq submit -m One --flatten");
-    await ben("cd ~/late; save Notes notes; agentq submit --branch main --merge");
+    await ben("cd ~/late; agentq submit --branch main --merge", 1);
     await ben("cd ~/late; echo x > two; agentq submit -m Two --flatten");
-    assert.deepEqual(filesOf(origin, "main"), ["notes", "unreleased", "version"]);
+    assert.deepEqual(filesOf(origin, "main"), ["unreleased", "version"]);
     await ada("agentq start; test -f one; test -f two");
+  }));
+
+test("a hotfix that a colleague has landed first keeps its worktree on main", () =>
+  withWorld(async (world) => {
+    const { ada, ben, origin } = world;
+    await setUp(world);
+    await ada(RELEASE);
+    await ben(`${cloneInto("fix", "git clone -q")}; git switch -c hotfix; echo x > one`);
+    await ada("agentq start --branch main; echo x > one; agentq submit -m First");
+    await ben("cd ~/fix; agentq submit --branch main -m One", 1);
+    await ben("cd ~/fix; echo x > two; agentq submit -m Two");
+    assert.deepEqual(filesOf(origin, "main"), ["one", "two", "unreleased"]);
+    assert.deepEqual(filesOf(origin, "dev"), ["unreleased"]);
   }));
 
 test("a worktree that was started on main brings main along to dev", () =>

@@ -186,10 +186,17 @@ test("a linter is installed although the tests do without its list", async () =>
   }
 });
 
-test("Poetry leaves out a group without a linter, and a project that is no package", async () => {
+test("Poetry leaves out a group that no check needs, and a project that is no package", async () => {
   const files = { ...PIP, "poetry.lock": "" };
   const { installs } = await plan(files, ["poetry install --without docs", "pytest", "ruff check"]);
   assert.deepEqual(installs, ["poetry install --without docs"]);
+  for (const other of ["pytest tests/test_b.py", "mypy ."]) {
+    const jobs = [["poetry install --without ml", "pytest tests/test_a.py"], [
+      "poetry install",
+      other,
+    ]];
+    assert.doesNotMatch((await plan(files, ...jobs)).installs[0], /--without/);
+  }
 
   const unread = [{ uses: "acme/setup@v1" }, "poetry install --no-root", "pytest"];
   assert.match((await plan(files, unread)).installs[0], /--no-root/);

@@ -114,8 +114,8 @@ export async function usualBranch(context: Context): Promise<string> {
 
 interface Submitted {
   readonly result: ResultDocument;
-  /** With `--merge`, the tip of the target that the clone knew before the submit. */
-  readonly mergedInto: Oid | null;
+  /** Whether `--merge` was given. */
+  readonly isMerge: boolean;
 }
 
 /**
@@ -152,18 +152,17 @@ export async function noteLine(context: Call<unknown>, submit?: Submitted): Prom
   }
 }
 
-/** Whether HEAD has commits of `usual` that the target lacks, or has no change for it at all. */
+/** Whether HEAD has commits of `usual` that the target lacks, or was to be merged although the target has all of it. */
 async function isRelease(
   context: Context,
   usual: string,
-  { result, mergedInto }: Submitted,
+  { result, isMerge }: Submitted,
   tip: Oid,
 ): Promise<boolean> {
-  if (result.reason === REASONS.nothing) return true;
+  if (isMerge && result.reason === REASONS.nothing) return true;
   const clone = context.repository();
   const { objects } = clone;
-  // Somebody else may have released the same commits since the clone last looked.
-  const base = mergedInto ?? (result.tip && objects.has(result.tip) ? result.tip : tip);
+  const base = result.tip && objects.has(result.tip) ? result.tip : tip;
   const brought = new Set(commitsBetween(objects, base, clone.head().oid!));
   const oldest = [...brought].filter((oid) =>
     !commitInfo(objects, oid).parents.some((parent) => brought.has(parent))

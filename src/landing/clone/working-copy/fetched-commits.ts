@@ -41,7 +41,9 @@ export function isOnlyRead(
   const tracked = trackedBy(clone, remote, local);
   const upstream = tracked && lastSeenTip(clone, remote, tracked);
   const isAhead = upstream && !holds(clone, upstream, head);
-  if (isAhead && /^(merge|pull)\b/.test(readReflog(clone, local!)[0]?.message ?? "")) return false;
+  if (isAhead && /^(merge|pull|rebase)\b/.test(readReflog(clone, local!)[0]?.message ?? "")) {
+    return false;
+  }
   const all = [...new Set([...commits, head])];
   return !commits.some((oid) => isByUser(clone, oid)) &&
     sortByOrigin(clone, all).fetched.length === all.length;

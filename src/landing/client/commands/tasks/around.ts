@@ -23,7 +23,6 @@ import {
   type Task,
 } from "../../../clone/tasks/task.ts";
 import type { SyncDocument } from "../../../clone/working-copy/schemas.ts";
-import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { readNotes, writeNotes } from "../../../clone/working-copy/switch/notes.ts";
 import { callOn, ownTasks } from "./find.ts";
 import { refreshFrom, refreshWaiting, unseenRefusals } from "./reminders.ts";
@@ -58,9 +57,6 @@ export async function aroundSubmit(
     await (await import("./carry.ts")).assertFixIsHere(context);
   }
 
-  const mergedInto = options.merge && context.branch !== null
-    ? lastSeenTip(repository, context.remote, context.branch)
-    : null;
   let reminders: string[] = [];
   let isReceived = false;
   let pending: PendingTicket | undefined;
@@ -68,7 +64,7 @@ export async function aroundSubmit(
   context.report = async (document, details) => {
     if (isOfHead && !isReadOnly(repository.gitDir)) {
       writeNotes(repository, { ...readNotes(repository), restored: undefined });
-      await noteLine(context, { result: document, mergedInto });
+      await noteLine(context, { result: document, isMerge: options.merge === true });
     }
     const advisesWait = options.background === true && document.reason === "queued";
     const left = advisesWait ? pending : undefined;

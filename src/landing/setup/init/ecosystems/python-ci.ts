@@ -54,6 +54,7 @@ const CARRIED: Readonly<Record<Installer, RegExp>> = {
 const IMMATERIAL =
   /^(-[qvnpU]+|--|--(quiet|verbose|locked|frozen|dev|python|isolated|sync|upgrade|system|user|(no-)?ansi|no-(sync|interaction|progress|cache(-dir)?)|timeout|retries|disable-pip-version-check))$/;
 const CHOOSES_LIST = /(^| )(-[rE]|--(all-\w+|extras?|group|with))\b|[[,]\w/g;
+const OMITS_GROUP = /^--(no-(dev|group|default-groups)|without|only)$/;
 const INSTALLERS = /^(pip|uv|poetry)(?![\w-])/;
 
 /** Each option with its value, and each operand. */
@@ -215,7 +216,11 @@ export function ciTests(files: Project, jobs: readonly ReachedJob[]): CiTests[] 
   );
   const needed = checking.flatMap(({ commands }) => installsIn(files, commands))
     .concat(tests.flatMap((one) => one.installs));
-  const isWhole = tests.every((one) => one.isWhole) &&
+  const isOmittedByAll = (part: readonly string[]): boolean =>
+    tests.every((one) => hasPart(one.installs, part)) &&
+    checking.every(({ commands }) => commands.some(({ text }) => text.includes(part.join(" "))));
+  const omissions = installs.at(-1)?.parts.filter(([flag = ""]) => OMITS_GROUP.test(flag)) ?? [];
+  const isWhole = tests.every((one) => one.isWhole) && omissions.every(isOmittedByAll) &&
     !checking.some(({ hasUnreadInstall }) => hasUnreadInstall) &&
     needed.every(({ parts, dropped }) =>
       dropped.length === 0 && parts.every((part) => hasPart(installs, part))
