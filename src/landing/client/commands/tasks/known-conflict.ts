@@ -1,7 +1,7 @@
 /** Finds a conflict that the agent can resolve now, instead of waiting for its refusal. */
-import { isAgentqError } from "../../../../errors.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
+import { unlessFailed } from "../../call/optional.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
 import { withQueueFlags } from "./find.ts";
 import type { Survey } from "./survey.ts";
@@ -19,17 +19,12 @@ export async function knownConflict(
       if (!task || resolvingTask(call)) continue;
       if (ticket === null || ticket <= snapshot.next || ticket > numberOf(snapshot.queue)) continue;
       const { predictConflict } = await import("../../submission/feedback/ticket-ahead.ts");
-      try {
+      const conflict = await unlessFailed(call, null, async () => {
         const own = await queue.chains.find("queue", snapshot.queue!, ticket, call.signal);
         const lander = landerOptionsOf(call, options, session);
-        const conflict = await withQueueFlags(
-          call,
-          () => predictConflict(call, session, task, own, lander),
-        );
-        if (conflict) return { task, ...conflict };
-      } catch (error) {
-        if (call.signal.aborted || !isAgentqError(error)) throw error;
-      }
+        return await withQueueFlags(call, () => predictConflict(call, session, task, own, lander));
+      });
+      if (conflict) return { task, ...conflict };
     }
   }
   return null;

@@ -1,5 +1,4 @@
 /** Takes a worktree back to earlier work. If the task below has been repaired or given up since, the work moves along. */
-import { isAgentqError } from "../../../../errors.ts";
 import { parseIdentity } from "../../../../git/objects/identity.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { pathText } from "../../../../merge/state.ts";
@@ -14,6 +13,7 @@ import { messageOf, wholeSources } from "../../../clone/working-copy/rebuild/reb
 import { emptyCommit } from "../../../clone/working-copy/rebuild/restack.ts";
 import { type Carried, carry } from "../../../clone/working-copy/switch/carry.ts";
 import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
+import { unlessFailed } from "../../call/optional.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { fetchTip, lazily, type Move, moveTo, type Worktree } from "./worktree.ts";
 
@@ -41,10 +41,8 @@ export async function planRestore(
   const { head, base, task, branch } = position;
   const tasks = tasksOf(context).list();
   // Work must come back even if the origin is unreachable, or its branch has been deleted.
-  const { tip } = await fetchTip(context, branch).catch((error) => {
-    if (!isAgentqError(error) || context.signal.aborted) throw error;
-    return { tip: lastSeenTip(repository, context.remote, branch) ?? currentTip };
-  });
+  const fetched = await unlessFailed(context, null, () => fetchTip(context, branch));
+  const tip = fetched?.tip ?? lastSeenTip(repository, context.remote, branch) ?? currentTip;
   const below = successorOf(tasks, task);
   const waitsFor = below && isOutdated(tasks, below.parent, below.base) ? below : null;
   const restacking = { clone: repository, tasks, tip, signal: context.signal };

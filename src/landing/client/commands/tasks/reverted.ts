@@ -21,6 +21,7 @@ import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
 import type { TaskSummary } from "../../../reports/worktrees/schemas.ts";
 import { type Queues, summarizeTask } from "../../../reports/worktrees/tasks.ts";
 import type { Context } from "../../call/context.ts";
+import { unlessFailed } from "../../call/optional.ts";
 import { stateOrNull } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { ownTasks } from "./find.ts";
@@ -89,7 +90,7 @@ export async function noteRevertShown(
   if (context.repositoryOrNull() === null) return;
   const own = findTasks(ownTasks(context), ticket)
     .filter((task) => isWatched(task) && isInQueue(task, taskQueueOf(view.queue)));
-  await unlessUnreadable(context, async () => {
+  await unlessFailed(context, null, async () => {
     for (const { task, revert } of await revertsInEffect(context, view, own)) {
       await noteShown(tasksOf(context), task, { of: "revert", by: revert.last.ticket });
     }
@@ -163,24 +164,12 @@ export async function summarizeReverts(
   for (const branch of new Set(watched.map((task) => task.branch))) {
     const landed = watched.filter((task) => task.branch === branch);
     const inQueue = async () => await search(context, await queues.of(branch), landed);
-    found.push(...await unlessUnreadable(context, inQueue) ?? []);
+    // The origin may be out of reach, or the branch of an old task may be gone. A later call searches again.
+    found.push(...await unlessFailed(context, [], inQueue));
   }
   return found.map(({ task, revert: { number, rows: [first] } }) => ({
     ...summarizeTask(task),
     state: "reverted",
     reason: `by task ${number}${first!.author ? ` of ${first!.author}` : ""}`,
   }));
-}
-
-/** The origin may be out of reach, or the branch of an old task may be gone. A later call searches again. */
-export async function unlessUnreadable<T>(
-  { signal }: Context,
-  search: () => Promise<T>,
-): Promise<T | null> {
-  try {
-    return await search();
-  } catch (error) {
-    if (!isAgentqError(error) || signal.aborted) throw error;
-    return null;
-  }
 }

@@ -1,5 +1,4 @@
 /** Says whose change each conflict is with. It reads no history below the point where the two sides diverge. */
-import { isAgentqError } from "../../../../errors.ts";
 import {
   commitInfo,
   type CommitReader,
@@ -16,26 +15,23 @@ import { repositoryMergeOptions } from "../../../../merge/repository-options.ts"
 import { pathText } from "../../../../merge/state.ts";
 import { inTurns } from "../../../../merge/steps.ts";
 import type { MergeResult } from "../../../../merge/types.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
 import type { TicketEntry } from "../../../queue/chain/chain.ts";
 import { landingsOf } from "../../../queue/chain/early.ts";
 import { resultsInTime } from "../../../queue/chain/landings.ts";
 import type { Result } from "../../../queue/chain/messages.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { taskNumberOf } from "../../../queue/chain/task-names.ts";
 import { mergeOptionsAt, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { findRewrites, withRewrites } from "../../../integrate/provenance/landed.ts";
 import type { ConflictCause, ExplainedConflict } from "../../../reports/documents/result-schema.ts";
 import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
 import type { TicketMerge } from "../../../clone/working-copy/ticket-merge.ts";
+import { unlessFailed } from "../../call/optional.ts";
 
 const MAX_FILES = 50;
 /** An older landing is named by its commit. */
 const MAX_RESULTS = 256;
-
-interface QueueView {
-  readonly queue: Queue;
-  readonly snapshot: Snapshot;
-}
 
 /** The conflicts of `own` with the branch at `tip`. They only explain, so there are none after an error. */
 export async function conflictsWithBranch(
@@ -46,7 +42,7 @@ export async function conflictsWithBranch(
 ): Promise<ExplainedConflict[]> {
   const working = createWorkingObjects(queue.origin, clone.objects);
   if (!working.has(own) || !working.has(tip)) return [];
-  try {
+  return await unlessFailed({ signal }, [], async () => {
     if (snapshot.tip !== tip) snapshot = await readSnapshot(queue, signal);
     const rewrites = await findRewrites(
       working,
@@ -76,10 +72,7 @@ export async function conflictsWithBranch(
         return { task: number, commit, title: subject ?? summaryOf(working, commit).subject };
       });
     }, signal);
-  } catch (error) {
-    if (signal.aborted || !isAgentqError(error)) throw error;
-    return [];
-  }
+  });
 }
 
 async function landingsAmong(

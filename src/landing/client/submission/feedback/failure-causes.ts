@@ -1,5 +1,4 @@
 /** Says which landed tasks have changed the files that the log of a refusal mentions. */
-import { isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { landerOptions } from "../../call/options.ts";
@@ -10,6 +9,7 @@ import type { ElectionOptions } from "../../../lander/loop/lander-options.ts";
 import type { OtherChange } from "../../../checks/runs/failure-notice.ts";
 import { holds } from "../../../clone/tasks/holdings.ts";
 import { changedMeanwhile } from "../../../lander/train/collisions/meanwhile.ts";
+import { unlessFailed } from "../../call/optional.ts";
 import { hasOvertaken } from "../conclude/results.ts";
 
 /** Empty without a clone, because the whole project would have to be fetched for this. */
@@ -27,15 +27,12 @@ export async function changedUnderRefusal(
   const clone = context.repositoryOrNull();
   if (clone === null) return [];
   if (clone.objects.has(candidate) && holds(clone, candidate, tip)) return [];
-  try {
+  return await unlessFailed(context, [], async () => {
     const { message } = entry ?? await chains.find("queue", snapshot.queue!, ticket, signal);
     const done = hasOvertaken(result) ? snapshot.done : result;
     const branch = { chains, snapshot: { ...snapshot, done }, workspace: await workshop() };
     return await changedMeanwhile({ ticket: message, log: report, ahead: [] }, branch, signal);
-  } catch (error) {
-    if (signal.aborted || !isAgentqError(error)) throw error;
-    return [];
-  }
+  });
 }
 
 /** Adds those changes to a refusal, for a command that lands nothing. */

@@ -9,11 +9,12 @@ import type { Result } from "../../../../clone/tasks/task-event.ts";
 import { lastTicket, type Task, taskState } from "../../../../clone/tasks/task.ts";
 import { listedPathsOf } from "../../../../integrate/provenance/commits.ts";
 import type { ResultDocument } from "../../../../reports/documents/schemas.ts";
+import { unlessFailed } from "../../../call/optional.ts";
 import type { Call } from "../../../call/options.ts";
 import { openSession } from "../../../call/session.ts";
 import { tasksOf } from "../../../call/tasks.ts";
 import { callOn, ownTasks, queueKey } from "../find.ts";
-import { revertsByGit, unlessUnreadable, unreportedReverts } from "../reverted.ts";
+import { revertsByGit, unreportedReverts } from "../reverted.ts";
 import type { Survey } from "../survey.ts";
 import { msLeft, type WaitState } from "./observe.ts";
 
@@ -27,7 +28,7 @@ export async function noteReverts(state: WaitState): Promise<boolean> {
   for (const tasks of groupBy(ownTasks(state.context).filter(isWatched), queueKey).values()) {
     const { url } = tasks.at(-1)!;
     if (silentUrls.has(url)) continue;
-    const found = await unlessUnreadable(state.context, () => searchQueue(state, tasks));
+    const found = await unlessFailed(state.context, null, () => searchQueue(state, tasks));
     if (found === "silent") silentUrls.add(url);
     else if (found) hasNews = true;
   }
