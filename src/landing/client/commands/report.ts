@@ -23,8 +23,7 @@ import { openSession } from "../call/session.ts";
 import { ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
 import { documentOfTask, openTasksIn } from "../../clone/tasks/ledger/document.ts";
 import { bypassedIn } from "./commits/bypassed.ts";
-import { docsOnlyTasks } from "./paths-advice.ts";
-import { wouldProbesHelp } from "./probe-advice.ts";
+import { addAdvice } from "./stats-advice.ts";
 
 /** The page takes about 1 KB for a ticket. */
 const MAX_TICKETS = 20_000;
@@ -76,9 +75,7 @@ export async function run(
   }
   await tally.readFirstSubmits(queue, snapshot, signal);
   const stats = tally.document(queue, snapshot);
-  if (await wouldProbesHelp(context, session, stats)) stats.advisesProbes = true;
-  const docsOnly = await docsOnlyTasks(context, session, stats);
-  if (docsOnly) stats.docsOnly = docsOnly;
+  await addAdvice(context, session, stats);
   const newest = gapAtTip(
     snapshot,
     control,
