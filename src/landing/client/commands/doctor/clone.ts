@@ -271,14 +271,9 @@ function namedFilters(repository: Repository): Set<string> {
 
 /** The subdirectories that have a tracked .gitattributes. */
 function subdirectories({ gitDir, objects }: Repository): string[] {
-  try {
-    return readSparseIndex(join(gitDir, "index"), objects.format).entries
-      .filter(({ path }) => path.endsWith(SUFFIX)).map(({ path }) => path.slice(0, -SUFFIX.length));
-  } catch (error) {
-    // The check `work-tree` reports an index that can't be read.
-    if (isAgentqError(error)) return [];
-    throw error;
-  }
+  // The check `work-tree` reports an index that can't be read.
+  return orElse([], () => readSparseIndex(join(gitDir, "index"), objects.format).entries)
+    .filter(({ path }) => path.endsWith(SUFFIX)).map(({ path }) => path.slice(0, -SUFFIX.length));
 }
 
 function prePushCheck(repository: Repository): Check[] {

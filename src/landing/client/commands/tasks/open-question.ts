@@ -2,7 +2,7 @@
 import { isAgentqError } from "../../../../errors.ts";
 import { resolveCommit } from "../../../../git/refs/revision.ts";
 import { isReadOnly } from "../../../../platform/fs/read-only.ts";
-import { holds } from "../../../clone/tasks/holdings.ts";
+import { holds, orElse } from "../../../clone/tasks/holdings.ts";
 import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import {
   readNotes,
@@ -25,12 +25,8 @@ export async function notingQuestion<T>(
   const clone = context.repository();
   function note(question: WorktreeNotes["question"]): void {
     if (clone.workTree === null || isReadOnly(clone.gitDir)) return;
-    try {
-      writeNotes(clone, { ...readNotes(clone), question });
-    } catch (error) {
-      // The caller needs the submit's own result more.
-      if (!isAgentqError(error)) throw error;
-    }
+    // The caller needs the submit's own result more.
+    orElse(undefined, () => writeNotes(clone, { ...readNotes(clone), question }));
   }
   try {
     const result = await submit();

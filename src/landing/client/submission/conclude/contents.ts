@@ -1,7 +1,7 @@
 /** Adds to a result what its submitter needs to recognize it: the title and the files. */
-import { isAgentqError } from "../../../../errors.ts";
 import { pathText } from "../../../../merge/state.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import type { ResultEntry } from "../../../queue/chain/chain.ts";
@@ -24,13 +24,10 @@ export function withContents(
   if (landed === null) return document;
   const objects = origin.objects() ?? clone?.objects;
   if (objects === undefined || tip === null) return document;
-  try {
+  return orElse(document, () => {
     const paths = treePaths(objects)
       .differences(summaryOf(objects, tip).tree, summaryOf(objects, landed).tree)
       .map(({ path }) => pathText(path)).sort();
     return { ...document, changed: { count: paths.length, paths: paths.slice(0, MAX_PATHS) } };
-  } catch (error) {
-    if (!isAgentqError(error)) throw error;
-    return document;
-  }
+  });
 }

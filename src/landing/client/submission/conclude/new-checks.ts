@@ -1,10 +1,10 @@
 /** Adds to the result of a ticket that changes the checks: their last lines, or why a set-up may have failed. */
-import { isAgentqError } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
 import type { ResultEntry } from "../../../queue/chain/chain.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { readNewChecks } from "../../../checks/runs/new-checks.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 
 export async function withNewChecks(
@@ -24,12 +24,8 @@ export async function withNewChecks(
   const isOursToRepair = giveUp !== undefined;
   if (!hasFailed || !isOursToRepair || !agentq?.verify) return document;
   const { explainRefusedSetup } = await import("./refused-setup.ts");
-  try {
-    const advice = explainRefusedSetup(context, document, agentq.verify.cmd, steps);
-    return advice.length > 0 ? { ...document, advice } : document;
-  } catch (error) {
-    // The refusal must be reported even if the clone lacks its commits.
-    if (!isAgentqError(error)) throw error;
-    return document;
-  }
+  // The refusal must be reported even if the clone lacks its commits.
+  const { cmd } = agentq.verify;
+  const advice = orElse([], () => explainRefusedSetup(context, document, cmd, steps));
+  return advice.length > 0 ? { ...document, advice } : document;
 }

@@ -19,6 +19,7 @@ import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { listed } from "../notices/listed.ts";
 import { spell } from "../../../../advice/spell.ts";
+import { orElse } from "../../../clone/tasks/holdings.ts";
 
 /** The index of about 5,000 files. Beyond that, the search would make `submit --no-wait` a third slower. */
 const QUICK_INDEX_BYTES = 512 * 1024;
@@ -53,17 +54,14 @@ export function untrackedWarnings(
   const { workTree, gitDir } = repository;
   if (workTree === null) return [];
   if (isQuick && hasLargeIndex(gitDir)) return [];
-  try {
+  return orElse([], () => {
     const untracked = known ?? searchUntracked(repository).untracked;
     const paths = [...workAmong(repository, untracked, "committable")].sort().map(quotePath);
     return paths.length === 0 ? [] : [
       `untracked files are not part of this submission: ${listed(paths)}. ` +
       `To include them, run ${spell("submit", { message: "MSG" })}.`,
     ];
-  } catch (error) {
-    if (!isAgentqError(error)) throw error;
-    return [];
-  }
+  });
 }
 
 /** Null if the commit has no `agentq.json` that can be read. The lander reports an invalid one. */
@@ -122,13 +120,10 @@ async function warningsOfChange(
 ): Promise<string[]> {
   if (!current || proposed === null || current === proposed) return [];
   const { changedShortcutWarnings } = await import("../../../settings/shortcut-warnings.ts");
-  try {
+  return orElse([], () => {
     const { tree } = parseCommit(objects.read(candidate).data, candidate);
     return changedShortcutWarnings(objects, tree, current, proposed);
-  } catch (error) {
-    if (!isAgentqError(error)) throw error;
-    return [];
-  }
+  });
 }
 
 /** False if the file exists or cannot be created. */
