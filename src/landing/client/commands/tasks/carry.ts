@@ -32,8 +32,9 @@ import {
   reinstateDraft,
   retireDraft,
 } from "../../../clone/working-copy/switch/drafts.ts";
+import { lazily } from "../../call/lazily.ts";
 import { ANY_BRANCH } from "./find.ts";
-import { lazily, openWorktree } from "./worktree.ts";
+import { openWorktree } from "./worktree.ts";
 
 /** The tree that a draft's commits and edits start from. */
 function baseOf(context: Context, history: Overlay, { position }: Draft): Oid {

@@ -13,9 +13,10 @@ import { messageOf, wholeSources } from "../../../clone/working-copy/rebuild/reb
 import { emptyCommit } from "../../../clone/working-copy/rebuild/restack.ts";
 import { type Carried, carry } from "../../../clone/working-copy/switch/carry.ts";
 import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
+import { lazily } from "../../call/lazily.ts";
 import { unlessFailed } from "../../call/optional.ts";
 import type { TaskDocument } from "./schemas.ts";
-import { fetchTip, lazily, type Move, moveTo, type Worktree } from "./worktree.ts";
+import { fetchTip, type Move, moveTo, type Worktree } from "./worktree.ts";
 
 export interface EarlierWork {
   readonly position: Position;

@@ -12,9 +12,10 @@ import { union } from "../../../clone/tasks/inherit.ts";
 import { argumentFor, describeTask, labelOf, wordsFor } from "../../../clone/tasks/naming.ts";
 import { isHeld, isWhole } from "../../../clone/tasks/relate.ts";
 import { moveRepair } from "../../../clone/working-copy/rebuild/restack.ts";
+import { lazily } from "../../call/lazily.ts";
 import type { Stack } from "../admit/stack.ts";
 import type { Admission } from "../admit/types.ts";
-import { fetchingInto, moveWorktree } from "../requeue.ts";
+import { moveWorktree } from "../requeue.ts";
 import { describeCandidate } from "./candidate.ts";
 
 /** Returns the request for the moved repair. @throws `earlier-work` with nothing changed */
@@ -32,9 +33,8 @@ export async function moveDown(
   const ends = { top: endOf(above.at(-1)!), onto: endOf(repaired) };
   const canMove = session !== null && tip !== null && fresh.length > 0 && line.every(isWhole);
   const moved = canMove &&
-    await fetchingInto(
+    await lazily(
       context,
-      session,
       () => moveRepair({ clone, tasks, tip, signal: context.signal }, fresh, ends),
     );
   if (!moved) {
@@ -70,7 +70,7 @@ export async function moveDown(
   }
   const worktree = request.worktree ?? null;
   await store.record(name, { kind: "reopened", at: moved, worktree, by: "submit" });
-  await moveWorktree(context, session!, request.candidate, moved);
+  await moveWorktree(context, request.candidate, moved);
   context.progress.line(`moved the repair of ${labelOf(repaired.task)} below ${names}`);
   return { ...request, ...describeCandidate(clone, moved) };
 }

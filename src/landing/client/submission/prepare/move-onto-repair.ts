@@ -8,9 +8,10 @@ import { successorOf } from "../../../clone/tasks/position.ts";
 import { taskState } from "../../../clone/tasks/task.ts";
 import { replayTask } from "../../../clone/working-copy/rebuild/restack.ts";
 import { isManagedByJj } from "../../../clone/working-copy/state.ts";
+import { lazily } from "../../call/lazily.ts";
 import { type Admitted } from "../admit/types.ts";
 import { trackBranch } from "../conclude/results.ts";
-import { fetchingInto, moveWorktree } from "../requeue.ts";
+import { moveWorktree } from "../requeue.ts";
 
 /** Returns the moved commit, which is checked out. Null if the task is in its place, or has a conflict there. */
 export async function moveOntoRepair(
@@ -34,13 +35,12 @@ export async function moveOntoRepair(
   await trackBranch(context, session);
   const tasks = store.list();
   const onto = successorOf(tasks, name)?.head ?? tip;
-  const moved = await fetchingInto(
+  const moved = await lazily(
     context,
-    session,
     () => replayTask({ clone, tasks, tip, signal }, { base, head }, onto),
   );
   if (moved === null) return null;
-  await moveWorktree(context, session, head, moved);
+  await moveWorktree(context, head, moved);
   progress.line(`moved your change onto another clone's repair of ${labelOf(parent)}`);
   return moved;
 }

@@ -12,7 +12,6 @@
  * second child of L, which restores only agentq.json, is queued ahead of it.
  */
 import { AgentqError } from "../../../../errors.ts";
-import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
 import { commitMessage, parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
 import { compareTreeEntries, parseTree, serializeTree } from "../../../../git/objects/tree.ts";
 import { attributeLookup } from "../../../../git/paths/attributes.ts";
@@ -27,6 +26,7 @@ import { forRevert } from "../../../integrate/revert-merge.ts";
 import { deepenToForks } from "../../../queue/objects/deepen.ts";
 import { identityLine, signIfConfigured } from "../../../clone/working-copy/identity.ts";
 import type { Context } from "../../call/context.ts";
+import { lazily } from "../../call/lazily.ts";
 import { earlierResult } from "../conclude/results.ts";
 import { type LandingSession, reaches } from "../../call/session.ts";
 
@@ -69,16 +69,12 @@ export async function revertCommit(
   if (tip === null || !await reaches(context, origin, tip, landed)) {
     throw new AgentqError("nothing-to-revert", `${what} is no longer on the branch`);
   }
-  const fetch = (oids: readonly Oid[]) => origin.fetch(oids, objects, { signal });
   const read = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
   // Without the history in between, a shallow clone would take the reverted commit for a part of the revert's task.
   await deepenToForks(repository, origin, { tip, commits: [landed, before] }, signal);
-  await fetch([tip]);
+  await origin.fetch([tip], objects, { signal });
   const preview = (from: Oid, to: Oid) =>
-    withLazyFetch(
-      () => previewRevert(objects, [read(from).tree, read(tip).tree, read(to).tree]),
-      fetch,
-    );
+    lazily(context, () => previewRevert(objects, [read(from).tree, read(tip).tree, read(to).tree]));
   const { isUndone, removesChecks } = await preview(landed, before);
 
   const ref = `refs/agentq-reverts/${landed}`;
@@ -160,7 +156,7 @@ async function isWaiting(
  */
 export async function movedToTip(
   context: Context,
-  { origin, snapshot }: LandingSession,
+  { snapshot }: LandingSession,
   revert: Oid,
 ): Promise<Oid | null> {
   const { signal } = context;
@@ -171,9 +167,9 @@ export async function movedToTip(
   const original = read(revert);
   const landed = original.parents[0]!;
   if (landed === tip) return revert;
-  const { scratch, clean, tree } = await withLazyFetch(
+  const { scratch, clean, tree } = await lazily(
+    context,
     () => mergeRevert(objects, [read(landed).tree, read(tip).tree, original.tree]),
-    (oids) => origin.fetch(oids, objects, { signal }),
   );
   if (!clean) return null;
   for (const { type, data } of scratch.newObjects()) objects.write(type, data);

@@ -54,7 +54,7 @@ export async function leaveResolution(
   if (!other || !task || context.repository().head().oid !== submitted!.request.candidate) return;
   try {
     const { moveWorktree } = await import("../requeue.ts");
-    await moveWorktree(context, session, submitted!.request.candidate, task.head);
+    await moveWorktree(context, submitted!.request.candidate, task.head);
     const others = await namesOfRivals(context, session, submitted!.request.after);
     const kind = other.supersedes === undefined ? "resolution" : "repair";
     context.progress.line(

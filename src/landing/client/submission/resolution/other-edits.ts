@@ -10,8 +10,8 @@ import { findResult } from "../../../queue/chain/early.ts";
 import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import type { Resolving } from "../../../clone/working-copy/switch/notes.ts";
 import type { Admission } from "../admit/types.ts";
-import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
 import { hasRepair, newRivalsIn, rivalsIn } from "../../../clone/tasks/alternatives.ts";
+import { lazily } from "../../call/lazily.ts";
 import { mayLand } from "./rivals.ts";
 
 /**
@@ -30,9 +30,9 @@ export async function objectionToOtherEdits(
   let paths = editedElsewhere(objects, resolving, tree);
   if (isRepair) {
     const { explainedPaths } = await import("./repair-edits.ts");
-    const explained = await withLazyFetch(
+    const explained = await lazily(
+      context,
       () => explainedPaths(objects, resolving, original, tree),
-      async (oids) => (await context.origin()).fetch(oids, objects, { signal: context.signal }),
     );
     paths = paths.filter((path) => !explained.includes(path));
   }

@@ -12,7 +12,7 @@ import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
 import { union } from "../../../clone/tasks/inherit.ts";
 import { parentLink, type SharedTask } from "../../../clone/tasks/ledger/derive.ts";
 import type { Task } from "../../../clone/tasks/task.ts";
-import { fetchingInto } from "../requeue.ts";
+import { lazily } from "../../call/lazily.ts";
 import { editsOf, type FileEdit, isSameEdit } from "./edits.ts";
 
 type Edits = ReadonlyMap<string, FileEdit>;
@@ -33,12 +33,12 @@ export async function compareWithTask(
   const tip = snapshot.tip!;
   const { clone, list } = tasksOf(context);
   const editsOn = (onto: Oid, work: typeof change): Promise<Edits> =>
-    fetchingInto(context, session, () => {
+    lazily(context, () => {
       const history = taskHistory(
         clone.objects,
         list().filter(({ id }) => id !== (task.row.task ?? task.id)),
       );
-      return Promise.resolve(editsOf(history, ownChange(history, work, onto)));
+      return editsOf(history, ownChange(history, work, onto));
     });
   const ours = await editsOn(tip, change);
   if (ours.size === 0) return { paths: [], differing: [] };
