@@ -11,9 +11,15 @@ import { type Context, toAgentqError } from "../call/context.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { type Call, callback, flag, integer, landerOptions, text } from "../call/options.ts";
 import { deliverOutbox } from "../submission/deliver/saved.ts";
-import { callerOf, type LandingSession, openSession, outboxOrNull } from "../call/session.ts";
+import {
+  callerOf,
+  type LandingSession,
+  openSession,
+  outboxOrNull,
+  withNewSnapshot,
+} from "../call/session.ts";
 import { assertNotRewound } from "../submission/admit/rewound.ts";
-import { mayBeShared, withNewSnapshot } from "../submission/sharing/lookup.ts";
+import { mayBeShared } from "../submission/sharing/lookup.ts";
 import { requeueReady } from "../submission/sharing/ready.ts";
 import { withStepOfNew } from "../submission/conclude/step.ts";
 import { describeProcess } from "../../queue/chain/process-name.ts";

@@ -1,7 +1,7 @@
 /** Takes a `wait` or a repeated `submit` past a ticket that needs approval: to the ticket of its approval, or to its decline. */
 import { isAgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
-import type { LandingSession } from "../call/session.ts";
+import { type LandingSession, ticketEntry } from "../call/session.ts";
 import { tasksOf } from "../call/tasks.ts";
 import { ownTaskNumber } from "../call/ticket-name.ts";
 import { readDecisions } from "../../queue/chain/decision-log.ts";
@@ -85,7 +85,7 @@ export async function waitingApproval(
   if ((await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket)) return null;
   await refreshTasks(tasksOf(context), session, signal);
   context.progress.line(describeApproval(ownTaskNumber(context, queue, ticket), decision));
-  ignoredOptions(await queue.chains.find("queue", snapshot.queue!, ticket, signal), request)
+  ignoredOptions(await ticketEntry(context, session, ticket), request)
     .forEach(warn);
   return { session, ticket, outbox, records: [] };
 }

@@ -2,7 +2,7 @@
 
 import { shellWord } from "../../../../advice/shell-word.ts";
 import { type Context } from "../../call/context.ts";
-import { type LandingSession, stateOrNull } from "../../call/session.ts";
+import { type LandingSession, stateOrNull, ticketEntry } from "../../call/session.ts";
 import { type TicketEntry } from "../../../queue/chain/chain-entry.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { findResult } from "../../../queue/chain/early.ts";
@@ -30,10 +30,10 @@ export async function taskFactsOf(
   { message }: TicketEntry,
   state: ShowDocument["state"],
 ): Promise<TaskFacts> {
-  const { queue, snapshot } = session;
+  const { snapshot } = session;
   const { ticket, agentq: terms } = message;
   const termsOf = async (number: number): Promise<Ticket["agentq"]> =>
-    (await queue.chains.find("queue", snapshot.queue!, number, context.signal).catch(nullIfGap))
+    (await ticketEntry(context, session, number).catch(nullIfGap))
       ?.message.agentq;
   const facts: TaskFacts = {};
   if (terms?.task !== undefined) facts.number = terms.follows?.first ?? ticket;

@@ -7,7 +7,7 @@ import { systemClock } from "../../../../platform/clock.ts";
 import { inQueueOfTicket } from "../../call/queue-for.ts";
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { type Call, callback, flag, waitOptions } from "../../call/options.ts";
-import { type LandingSession, repositoryWith } from "../../call/session.ts";
+import { type LandingSession, repositoryWith, withNewSnapshot } from "../../call/session.ts";
 import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
 import { prepareDecision } from "../../../queue/chain/decision-log.ts";
 import { type Decision, decisionOn, recordDecision } from "../../../queue/chain/decisions.ts";
@@ -25,7 +25,7 @@ import {
 import { type Draft, requestOf } from "../../../clone/outbox/request.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { createPipeline, followTicket } from "../../submission/run.ts";
-import { currentTicket, mayBeShared, withNewSnapshot } from "../../submission/sharing/lookup.ts";
+import { currentTicket, mayBeShared } from "../../submission/sharing/lookup.ts";
 import { requeueReady } from "../../submission/sharing/ready.ts";
 import type { Pipeline } from "../../submission/types.ts";
 import { pushTicket } from "../../../clone/enqueue/push.ts";
@@ -97,10 +97,10 @@ async function approve(
     ticket = await queueApproved(pipeline, session, held);
   }
   context.progress.line(`ticket ${number} is approved, and continues as ticket ${ticket}`);
-  const snapshot = await readSnapshot(queue, signal);
-  const queued = { session: { ...session, snapshot }, ticket, outbox: null, records: [] };
+  const now = await withNewSnapshot(context, session);
+  const queued = { session: now, ticket, outbox: null, records: [] };
   const document = await followTicket(pipeline, queued, landerOptionsOf(context, options, session));
-  const mayUnblock = document.outcome === "landed" && mayBeShared(snapshot);
+  const mayUnblock = document.outcome === "landed" && mayBeShared(now.snapshot);
   if (mayUnblock && await requeueReady(context, await withNewSnapshot(context, session)) > 0) {
     context.progress.line(`To land what is queued now, run ${spell("wait", { all: true })}`);
   }

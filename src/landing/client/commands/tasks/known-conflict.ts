@@ -2,6 +2,7 @@
 import { landerOptionsOf } from "../../call/lander-setup.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { unlessFailed } from "../../call/optional.ts";
+import { ticketEntry } from "../../call/session.ts";
 import { resolvingTask } from "../../submission/resolution/admit.ts";
 import { withQueueFlags } from "./find.ts";
 import type { Survey } from "./survey.ts";
@@ -14,13 +15,13 @@ export async function knownConflict(
   options: Parameters<typeof landerOptionsOf>[1],
 ): Promise<Conflict | null> {
   for (const { call, session, items } of surveys) {
-    const { queue, snapshot } = session;
+    const { snapshot } = session;
     for (const { task, ticket } of items.filter((item) => candidates.includes(item))) {
       if (!task || resolvingTask(call)) continue;
       if (ticket === null || ticket <= snapshot.next || ticket > numberOf(snapshot.queue)) continue;
       const { predictConflict } = await import("../../submission/feedback/ticket-ahead.ts");
       const conflict = await unlessFailed(call, null, async () => {
-        const own = await queue.chains.find("queue", snapshot.queue!, ticket, call.signal);
+        const own = await ticketEntry(call, session, ticket);
         const lander = landerOptionsOf(call, options, session);
         return await withQueueFlags(call, () => predictConflict(call, session, task, own, lander));
       });

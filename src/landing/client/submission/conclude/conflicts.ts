@@ -13,7 +13,7 @@ import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { isManagedByJj } from "../../../clone/working-copy/state.ts";
 import type { Context } from "../../call/context.ts";
 import { trackBranch } from "./results.ts";
-import type { LandingSession } from "../../call/session.ts";
+import { type LandingSession, ticketEntry } from "../../call/session.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 
 export interface WaitingTicket {
@@ -44,7 +44,7 @@ export async function warnOfConflict(
     if (isNext && (await readControl(queue, snapshot.lock, signal)).paused === null) return;
     if (candidate === undefined) {
       if (snapshot.queue === null) return;
-      ({ candidate } = (await queue.chains.find("queue", snapshot.queue, ticket, signal)).message);
+      ({ candidate } = (await ticketEntry(context, session, ticket)).message);
     }
     const { objects } = repository;
     if (!objects.has(candidate) || objects.has(tip) && isAncestor(objects, tip, candidate)) return;

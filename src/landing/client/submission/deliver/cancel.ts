@@ -2,7 +2,13 @@
 import { AgentqError } from "../../../../errors.ts";
 import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, outboxOrNull, placeOfQueue, worktreeOf } from "../../call/session.ts";
+import {
+  type LandingSession,
+  outboxOrNull,
+  placeOfQueue,
+  ticketEntry,
+  worktreeOf,
+} from "../../call/session.ts";
 import { numberOf, type ResultEntry, type TicketEntry } from "../../../queue/chain/chain.ts";
 import { describeClosing, requestsChanges } from "../../../queue/chain/decision-text.ts";
 import {
@@ -124,12 +130,7 @@ export async function cancelIfClosed(
   if (
     closing === null || await cancelIn(context, { ...session, snapshot }, ticket) !== "cancelled"
   ) return;
-  const { message: { candidate } } = await queue.chains.find(
-    "queue",
-    snapshot.queue!,
-    ticket,
-    signal,
-  );
+  const { candidate } = (await ticketEntry(context, { queue, snapshot }, ticket)).message;
   await closeTicket(queue, snapshot, { ...closing, ticket, candidate }, signal);
   throw new AgentqError(
     "task-cancelled",

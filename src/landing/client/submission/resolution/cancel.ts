@@ -1,11 +1,10 @@
 /** Cancels an original ticket together with its resolutions. It needs only the origin, so any clone can do that. */
 import type { Context } from "../../call/context.ts";
-import type { LandingSession } from "../../call/session.ts";
+import { type LandingSession, ticketEntry, withNewSnapshot } from "../../call/session.ts";
 import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
 import { hasResult } from "../../../queue/chain/early.ts";
 import { isBehindGap } from "../../../queue/chain/messages.ts";
 import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
-import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { originalOf } from "../../../clone/tasks/alternatives.ts";
 import { cancelIn } from "../deliver/cancel.ts";
 
@@ -26,8 +25,7 @@ export async function cancelWithAlternatives(
   );
   const outcomes = [await cancelIn(context, session, ticket)];
   for (const other of others) {
-    const snapshot = await readSnapshot(session.queue, context.signal);
-    outcomes.push(await cancelIn(context, { ...session, snapshot }, other));
+    outcomes.push(await cancelIn(context, await withNewSnapshot(context, session), other));
     if (outcomes.at(-1) === "cancelled") {
       context.progress.line(`cancelled ticket ${other} of the same task`);
     }
@@ -39,21 +37,14 @@ export async function cancelWithAlternatives(
 }
 
 async function waitingAlternatives(
-  { signal }: Context,
+  context: Context,
   { queue, snapshot }: LandingSession,
   ticket: number,
 ): Promise<number[]> {
   if (snapshot.unacked === 0 || ticket > numberOf(snapshot.queue)) return [];
-  const original = originalOfEntry(
-    await queue.chains.find("queue", snapshot.queue!, ticket, signal),
-  );
-  const later = await ticketsFrom(
-    queue,
-    snapshot,
-    Math.max(original, snapshot.next),
-    MAX_SEARCHED,
-    signal,
-  );
+  const original = originalOfEntry(await ticketEntry(context, { queue, snapshot }, ticket));
+  const from = Math.max(original, snapshot.next);
+  const later = await ticketsFrom(queue, snapshot, from, MAX_SEARCHED, context.signal);
   return later.filter((one) => originalOfEntry(one) === original).map(numberOf)
     .filter((other) => other !== ticket && !hasResult(snapshot, other));
 }

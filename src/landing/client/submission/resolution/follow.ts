@@ -2,13 +2,12 @@
 import { isAgentqError } from "../../../../errors.ts";
 import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import type { LandingSession } from "../../call/session.ts";
+import { type LandingSession, ticketEntry, withNewSnapshot } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import type { ResultEntry } from "../../../queue/chain/chain.ts";
 import { hasResult } from "../../../queue/chain/early.ts";
 import type { After } from "../../../queue/chain/message-schemas.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
-import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { isForQueue } from "../../../clone/outbox/matching.ts";
 import { alternativesIn, isBlockedBy } from "../../../clone/tasks/alternatives.ts";
 import { taskQueueOf } from "../../../clone/tasks/events.ts";
@@ -22,7 +21,7 @@ import {
   taskState,
 } from "../../../clone/tasks/task.ts";
 import type { Admission } from "../admit/types.ts";
-import { currentTicket, withNewSnapshot } from "../sharing/lookup.ts";
+import { currentTicket } from "../sharing/lookup.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
 import { namesOfRivals } from "./rivals.ts";
 
@@ -99,8 +98,7 @@ export async function nextOfTask(
   const ticket = await currentTicket(context, session, queued.ticket);
   if (ticket <= queued.ticket) return null;
   if (!queued.submitted) return { session, ticket, outbox: queued.outbox, records: [] };
-  const { queue, snapshot } = session;
-  const entry = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
+  const entry = await ticketEntry(context, session, ticket);
   return entry.message.candidate === message.candidate
     ? { ...queued, session, ticket, entry }
     : null;
@@ -135,7 +133,7 @@ async function decidingTicket(
   task: Task,
 ): Promise<Queued | null> {
   const store = tasksOf(context);
-  session = { ...session, snapshot: await readSnapshot(session.queue, context.signal) };
+  session = await withNewSnapshot(context, session);
   await refreshTasks(store, session, context.signal);
   const { ticket, candidate } = lastTicket(store.get(task.name) ?? task);
   if (ticket === null) return null;

@@ -1,6 +1,6 @@
 /** Asks the queue about the ticket ahead that a resolution merges. */
 import type { Context } from "../../call/context.ts";
-import type { LandingSession } from "../../call/session.ts";
+import { type LandingSession, ticketEntry } from "../../call/session.ts";
 import { findResult } from "../../../queue/chain/early.ts";
 import { readControl } from "../../../queue/lease/control.ts";
 import type { TicketEntry } from "../../../queue/chain/chain.ts";
@@ -20,13 +20,11 @@ export async function mayLand(
 }
 
 export function entriesOf(
-  { signal }: Context,
-  { queue, snapshot }: LandingSession,
+  context: Context,
+  session: LandingSession,
   tickets: readonly number[],
 ): Promise<TicketEntry[]> {
-  return Promise.all(
-    tickets.map((one) => queue.chains.find("queue", snapshot.queue!, one, signal)),
-  );
+  return Promise.all(tickets.map((one) => ticketEntry(context, session, one)));
 }
 
 /** Whether all the tickets that a resolution merges have landed. */

@@ -11,7 +11,8 @@ import {
   recordedFailedReverts,
   withFailedReverts,
 } from "../../../lander/train/broken/failed-reverts.ts";
-import { ledgerFrom, withNewSnapshot } from "./lookup.ts";
+import { withNewSnapshot } from "../../call/session.ts";
+import { ledgerFrom } from "./lookup.ts";
 
 /** The names of those tasks that are such reverts. It makes a request only if the branch was blamed for one of them. */
 export async function failedRevertsAmong(

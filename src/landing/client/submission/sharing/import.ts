@@ -3,7 +3,7 @@ import { spell } from "../../../../advice/spell.ts";
 import { AgentqError } from "../../../../errors.ts";
 import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, printableRemote } from "../../call/session.ts";
+import { type LandingSession, printableRemote, ticketEntry } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { readDecisions } from "../../../queue/chain/decision-log.ts";
@@ -25,9 +25,9 @@ export async function findInLedger(
   view: QueueView,
   ticket: number,
 ): Promise<{ ledger: Ledger; task: SharedTask }> {
-  const { queue, snapshot } = view;
+  const { snapshot } = view;
   if (ticket > numberOf(snapshot.queue)) throw unknownTicket(ticket, snapshot);
-  const { message } = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal);
+  const { message } = await ticketEntry(context, view, ticket);
   const below = message.agentq?.after?.map((one) => one.ticket) ?? [];
   const ledger = await ledgerFrom(context, view, { tickets: [ticket, ...below] });
   const task = ledger.taskOf(ticket);

@@ -2,12 +2,12 @@
 import type { Flags } from "../../../../advice/command.ts";
 import type { Context } from "../../call/context.ts";
 import { assertNumberStands } from "../../call/lost-number.ts";
-import { stateOrNull } from "../../call/session.ts";
+import { stateOrNull, ticketEntry } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { findResult } from "../../../queue/chain/early.ts";
 import { nullIfGap } from "../../../queue/chain/messages.ts";
-import { type Queue, readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
+import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
 import { readControl } from "../../../queue/lease/control.ts";
 import { originalOf } from "../../../clone/tasks/alternatives.ts";
 import type { Ledger, SharedTask } from "../../../clone/tasks/ledger/derive.ts";
@@ -47,24 +47,14 @@ export const readerOf = (context: Context, queue: Queue): Reader => ({
   now: Date.now(),
 });
 
-export async function withNewSnapshot<View extends QueueView>(
-  context: Context,
-  view: View,
-): Promise<View> {
-  return { ...view, snapshot: await readSnapshot(view.queue, context.signal) };
-}
-
 /** The task of a ticket, with its tickets from that one on. Its `needs` may lack what is known of its parent. */
 export async function taskOfTicket(
   context: Context,
   view: QueueView,
   ticket: number,
 ): Promise<SharedTask | undefined> {
-  const { queue, snapshot } = view;
-  if (ticket > numberOf(snapshot.queue)) return undefined;
-  const entry = await queue.chains.find("queue", snapshot.queue!, ticket, context.signal).catch(
-    nullIfGap,
-  );
+  if (ticket > numberOf(view.snapshot.queue)) return undefined;
+  const entry = await ticketEntry(context, view, ticket).catch(nullIfGap);
   const from = originalOf({ ticket, after: entry?.message.agentq?.after })!;
   return (await ledgerSince(context, view, from)).taskOf(ticket);
 }

@@ -2,7 +2,7 @@
 import { isAgentqError } from "../../../../errors.ts";
 import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
-import { type LandingSession, reaches, repositoryWith } from "../../call/session.ts";
+import { type LandingSession, reaches, repositoryWith, ticketEntry } from "../../call/session.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { requestOf } from "../../../clone/outbox/request.ts";
@@ -74,12 +74,7 @@ async function queueUnchanged(
 ): Promise<number | null> {
   const { signal } = context;
   const { origin, queue, snapshot } = session;
-  const { oid, message } = await queue.chains.find(
-    "queue",
-    snapshot.queue!,
-    task.last.ticket,
-    signal,
-  );
+  const { oid, message } = await ticketEntry(context, session, task.last.ticket);
   const prefix = task.needs === "branch" ? SECOND_OPINION : REQUEUE;
   const hasOneTry = task.state === "blocked" || task.needs === "branch";
   if (hasOneTry && message.agentq!.submission.startsWith(prefix)) return null;

@@ -3,7 +3,7 @@ import type { Oid } from "../../../../git/types.ts";
 import { overlay } from "../../../../merge/overlay.ts";
 import { peek } from "../../../../git/history/shallow-fetch.ts";
 import type { Context } from "../../call/context.ts";
-import type { LandingSession } from "../../call/session.ts";
+import { type LandingSession, ticketEntry } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { findResult } from "../../../queue/chain/early.ts";
 import { summaryOf } from "../../../integrate/provenance/commits.ts";
@@ -48,11 +48,10 @@ export async function compareWithTask(
     return paths.filter((path) => !isSameEdit(ours.get(path), theirs.get(path)));
   }
 
-  const { message: { candidate, agentq } } = await queue.chains.find(
-    "queue",
-    snapshot.queue!,
+  const { message: { candidate, agentq } } = await ticketEntry(
+    context,
+    session,
     originalOf(task.row)!,
-    signal,
   );
   const [base = null, fork = tip] = [
     parentLink(agentq?.after)?.commit,
