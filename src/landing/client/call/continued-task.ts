@@ -13,13 +13,13 @@ import { readNotes } from "../../clone/working-copy/switch/notes.ts";
 import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import type { QueueFacts } from "./choose-queue.ts";
 import type { Context } from "./context.ts";
-import { printableRemote, worktreeOf } from "./session.ts";
+import { printableRemote, worktreeName } from "./session.ts";
 import { tasksOf } from "./tasks.ts";
 
 /** The task that this worktree is repairing. */
 export function reopenedTask(context: Context): Task | undefined {
   const clone = context.repository();
-  const [head, { worktree = null }] = [clone.head().oid, worktreeOf(context)];
+  const [head, worktree] = [clone.head().oid, worktreeName(context)];
   return tasksOf(context).list().findLast((task) =>
     task.worktree === worktree && head !== null &&
     continuesReopened(clone, task, head, null)

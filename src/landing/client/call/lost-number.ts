@@ -1,13 +1,12 @@
 /** Keeps a number that this clone was given before the queue was wiped from standing for another task. */
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
-import { taskQueueOf } from "../../clone/tasks/events.ts";
 import type { QueueView } from "../../clone/tasks/ledger/read.ts";
 import { quoteTitle, ticketNumbers } from "../../clone/tasks/naming.ts";
 import { isAnothers } from "../../clone/tasks/numbers.ts";
-import { isInQueue, isOpen, lastTicket, type Task } from "../../clone/tasks/task.ts";
+import { isOpen, lastTicket, type Task } from "../../clone/tasks/task.ts";
 import type { Context } from "./context.ts";
-import { tasksOf } from "./tasks.ts";
+import { tasksInQueue } from "./tasks.ts";
 
 /** The number stands if the clone has had no such ticket, or has been given the number again. @throws `ticket-unknown` */
 export async function assertNumberStands(
@@ -15,9 +14,7 @@ export async function assertNumberStands(
   view: QueueView,
   ticket: number,
 ): Promise<void> {
-  if (context.repositoryOrNull() === null) return;
-  const holders = tasksOf(context).list().filter((task) =>
-    isInQueue(task, taskQueueOf(view.queue)) &&
+  const holders = tasksInQueue(context, view.queue).filter((task) =>
     [...ticketNumbers(task), ...task.lostNumbers ?? []].includes(ticket)
   );
   for (const task of holders) if (!await isAnothers(view, task, ticket, context.signal)) return;

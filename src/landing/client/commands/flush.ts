@@ -22,7 +22,7 @@ import { dependentsOfDropped } from "../submission/deliver/dependents.ts";
 import { dropCommand } from "../submission/deliver/record-clone.ts";
 import { withRecordOrigin, withRecordUrl } from "../submission/deliver/record-origin.ts";
 import { callerOf, printableRemote, warnInto, warnOfDamaged } from "../call/session.ts";
-import { tasksOf } from "../call/tasks.ts";
+import { listTasks, tasksOf } from "../call/tasks.ts";
 import { stopRedelivery } from "../../clone/tasks/faults.ts";
 import { noteDropped } from "../submission/deliver/task.ts";
 import { deliverOne } from "../submission/deliver/saved-record.ts";
@@ -105,8 +105,7 @@ async function drop(
   if (!record) return await setAside(context, submissions, id);
   warnOfDamaged(context, submissions);
   if (record.ticket !== null) throw hasTicket(record, record.ticket);
-  const task = context.repositoryOrNull() &&
-    tasksOf(context).list().find((one) => one.id === record.task);
+  const task = listTasks(context).find((one) => one.id === record.task);
   if (task) await stopRedelivery(tasksOf(context), task);
   const doubts = stateOf(record) === "sending"
     ? null

@@ -22,9 +22,9 @@ import { type LandingSession, outboxOrNull, placeOfQueue } from "../call/session
 import { inQueueOfTicket } from "../call/queue-for.ts";
 import { createPipeline, followTicket } from "../submission/run.ts";
 import type { PipelineOptions } from "../submission/types.ts";
-import { tasksOf } from "../call/tasks.ts";
 import { hasLostBranch, lostBranchError } from "../../clone/tasks/renamed.ts";
 import { isOpen } from "../../clone/tasks/task.ts";
+import { listTasks } from "../call/tasks.ts";
 
 export const OPTIONS = waitOptions;
 
@@ -85,7 +85,7 @@ async function waitFor(
   if (
     !onlyReports && own && hasLostBranch(own, { queue, snapshot }) && !hasResult(snapshot, ticket)
   ) {
-    const tasks = context.repositoryOrNull() ? tasksOf(context).list() : [];
+    const tasks = listTasks(context);
     const task = tasks.find(({ id }) => id === own.task);
     if (task?.shared && isOpen(task)) throw lostBranchError(tasks, task);
     throw new AgentqError(

@@ -7,7 +7,7 @@ import { queueFlagsOf } from "../../call/caller.ts";
 import { type Context, createContext, followingSettings } from "../../call/context.ts";
 import { lostNumber } from "../../call/lost-number.ts";
 import { type Call, integer, text } from "../../call/options.ts";
-import { printableRemote, worktreeOf } from "../../call/session.ts";
+import { printableRemote, worktreeName } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { describeTask, quoteTitle } from "../../../clone/tasks/naming.ts";
 import { findTasks, isInQueue, lastTicket, type Task } from "../../../clone/tasks/task.ts";
@@ -21,9 +21,6 @@ export const taskOrTicket = z.union([
 
 /** A name says which branch is meant, and `wait` follows all branches. */
 export const ANY_BRANCH = { branch: null } as const;
-
-export const worktreeName = (context: Context): string | null =>
-  worktreeOf(context).worktree ?? null;
 
 /** The tasks that were last submitted from this worktree, oldest first. */
 export const ownTasks = (context: Context): Task[] =>

@@ -16,9 +16,9 @@ import { lineagesOf, sourceOf } from "../../../integrate/provenance/originals.ts
 import { cloneHistory, MAX_ENTRIES } from "../../../integrate/provenance/reflog.ts";
 import type { Context } from "../../call/context.ts";
 import { usualBranch } from "../../call/line.ts";
+import { worktreeName } from "../../call/session.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { outsideTasks } from "../overview/unsubmitted.ts";
-import { worktreeName } from "./find.ts";
 
 /** The search for a copy reads this many of the commits that the branch or HEAD has gained, oldest first. */
 const MAX_SEARCHED = 500;

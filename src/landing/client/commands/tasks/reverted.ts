@@ -6,11 +6,11 @@ import { isAgentqError } from "../../../../errors.ts";
 import { commitsBetween } from "../../../../git/history/history.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { revertRecordsIn } from "../../../../merge/gate/reverts.ts";
-import { noteShown, taskQueueOf } from "../../../clone/tasks/events.ts";
+import { noteShown } from "../../../clone/tasks/events.ts";
 import type { SharedTask } from "../../../clone/tasks/ledger/derive.ts";
 import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
 import { firstUnreadTicket, isWatched } from "../../../clone/tasks/revert-watch.ts";
-import { findTasks, isInQueue, lastTicket, type Task } from "../../../clone/tasks/task.ts";
+import { findTasks, lastTicket, type Task } from "../../../clone/tasks/task.ts";
 import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import { revertOf } from "../../../integrate/provenance/reverts.ts";
 import { readingTip } from "../../../queue/objects/read-tip.ts";
@@ -22,9 +22,8 @@ import type { TaskSummary } from "../../../reports/worktrees/schemas.ts";
 import { type Queues, summarizeTask } from "../../../reports/worktrees/tasks.ts";
 import type { Context } from "../../call/context.ts";
 import { unlessFailed } from "../../call/optional.ts";
-import { stateOrNull } from "../../call/session.ts";
-import { tasksOf } from "../../call/tasks.ts";
-import { ownTasks } from "./find.ts";
+import { stateOrNull, worktreeName } from "../../call/session.ts";
+import { tasksInQueue, tasksOf } from "../../call/tasks.ts";
 
 export interface Reverted {
   readonly task: Task;
@@ -41,9 +40,7 @@ export async function unreportedReverts(
   const startOf = (task: Task): number =>
     lastTicket(task).seen ? unread : lastTicket(task).ticket! + 1;
   if (!await mayHaveReverts(context, view, Math.min(...tasks.map(startOf)))) return [];
-  const inQueue = tasksOf(context).list().filter((task) =>
-    !task.imported && isInQueue(task, taskQueueOf(view.queue))
-  );
+  const inQueue = tasksInQueue(context, view.queue).filter((task) => !task.imported);
   return (await revertsInEffect(context, view, tasks)).filter(({ task, revert }) => {
     const { seen, revertWatch } = lastTicket(task);
     const isKnown = seen && revertWatch?.known === revert.last.ticket;
@@ -87,9 +84,9 @@ export async function noteRevertShown(
   view: QueueView,
   ticket: number,
 ): Promise<void> {
-  if (context.repositoryOrNull() === null) return;
-  const own = findTasks(ownTasks(context), ticket)
-    .filter((task) => isWatched(task) && isInQueue(task, taskQueueOf(view.queue)));
+  const own = findTasks(tasksInQueue(context, view.queue), ticket).filter((task) =>
+    task.worktree === worktreeName(context) && isWatched(task)
+  );
   await unlessFailed(context, null, async () => {
     for (const { task, revert } of await revertsInEffect(context, view, own)) {
       await noteShown(tasksOf(context), task, { of: "revert", by: revert.last.ticket });

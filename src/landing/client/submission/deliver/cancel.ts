@@ -7,7 +7,7 @@ import {
   outboxOrNull,
   placeOfQueue,
   ticketEntry,
-  worktreeOf,
+  worktreeName,
 } from "../../call/session.ts";
 import { numberOf, type ResultEntry, type TicketEntry } from "../../../queue/chain/chain.ts";
 import { describeClosing, requestsChanges } from "../../../queue/chain/decision-text.ts";
@@ -29,8 +29,7 @@ import { closingOf } from "../../../clone/enqueue/fence.ts";
 import { participantId } from "../../../clone/enqueue/participant.ts";
 import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 import { stopRuns } from "../conclude/results.ts";
-import { tasksOf } from "../../call/tasks.ts";
-import { taskQueueOf } from "../../../clone/tasks/events.ts";
+import { listTasks, tasksInQueue, tasksOf } from "../../call/tasks.ts";
 import { findTasks, isInQueue } from "../../../clone/tasks/task.ts";
 
 /** The ticket's result if it has one; `on-branch` if it has landed without a result so far, or the host is landing it. */
@@ -85,16 +84,13 @@ export async function cancelTogether(
     }
     outbox!.setReported(record, true);
   }
-  if (context.repositoryOrNull() === null) return outcomes;
-  const store = tasksOf(context);
-  const { worktree = null } = worktreeOf(context);
-  const tasks = store.list().filter((one) => isInQueue(one, place));
+  const tasks = listTasks(context).filter((one) => isInQueue(one, place));
   for (const { ticket, entry } of cancelled) {
     for (const task of findTasks(tasks, ticket)) {
-      const by = task.worktree === worktree ? "own-cancel" : "other-worktree";
+      const by = task.worktree === worktreeName(context) ? "own-cancel" : "other-worktree";
       const ending = { by, reason: "cancelled" } as const;
       const key = { ticket, ...(entry && { candidate: entry.message.candidate }) };
-      await store.record(task.name, { kind: "ended-here", key, ending });
+      await tasksOf(context).record(task.name, { kind: "ended-here", key, ending });
     }
   }
   return outcomes;
@@ -151,17 +147,13 @@ export async function closeTask(
   const earlier = await decisionOn(queue, snapshot, closing, signal);
   const decision = await closeTicket(queue, snapshot, { ...closing, by }, signal);
   const isOld = earlier && isClosing(earlier) && !overrules(decision, earlier);
-  if (!context.repositoryOrNull() || !isClosing(decision) || isOld) {
-    return decision;
-  }
-  const store = tasksOf(context);
-  const { worktree = null } = worktreeOf(context);
+  if (!isClosing(decision) || isOld) return decision;
   const why = describeClosing(decision);
   const ending = { by: "decision", why, needsChanges: requestsChanges(decision) } as const;
   const event = { kind: "ended-here", key: closing, ending } as const;
-  for (const task of findTasks(store.list(), closing.ticket)) {
-    const isOwn = task.worktree === worktree && isInQueue(task, taskQueueOf(queue));
-    if (isOwn && task.shared) await store.record(task.name, event);
+  for (const task of findTasks(tasksInQueue(context, queue), closing.ticket)) {
+    const isOwn = task.worktree === worktreeName(context);
+    if (isOwn && task.shared) await tasksOf(context).record(task.name, event);
   }
   return decision;
 }

@@ -14,8 +14,8 @@ import { type Context, toAgentqError } from "../../call/context.ts";
 import type { DeliveryLimit } from "../../call/delivery-limit.ts";
 import { cloneHere, type LandingSession, placeOfQueue, warnOfDamaged } from "../../call/session.ts";
 import { warnOfElsewhere, warnOfUnfinished } from "./warnings.ts";
-import { tasksOf } from "../../call/tasks.ts";
 import { isHeldBack } from "../../../clone/tasks/faults.ts";
+import { listTasks } from "../../call/tasks.ts";
 
 export interface Delivery {
   /** The queue after the deliveries. */
@@ -51,9 +51,7 @@ export async function deliverOutbox(
   warnOfDamaged(context, submissions);
   const isCallers = (one: SubmissionRecord) => one.candidate === except && isFromHere(one, place);
   const waiting = all.filter((one) => isForQueue(one, place));
-  const tasks = heedsFaults && waiting.length > 0 && context.repositoryOrNull()
-    ? tasksOf(context).list()
-    : [];
+  const tasks = heedsFaults && waiting.length > 0 ? listTasks(context) : [];
   const due = waiting.filter((one) => stateOf(one) === "saved" && !isHeldBack(tasks, one));
   const others = waiting.filter((one) => stateOf(one) === "unconfirmed" && !isCallers(one));
   await warnOfUnfinished(context, submissions, others);

@@ -3,23 +3,16 @@ import { isAgentqError } from "../../../../errors.ts";
 import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, ticketEntry, withNewSnapshot } from "../../call/session.ts";
-import { tasksOf } from "../../call/tasks.ts";
+import { tasksInQueue, tasksOf } from "../../call/tasks.ts";
 import type { ResultEntry } from "../../../queue/chain/chain.ts";
 import { hasResult } from "../../../queue/chain/early.ts";
 import type { After } from "../../../queue/chain/message-schemas.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { isForQueue } from "../../../clone/outbox/matching.ts";
 import { alternativesIn, isBlockedBy } from "../../../clone/tasks/alternatives.ts";
-import { taskQueueOf } from "../../../clone/tasks/events.ts";
 import { labelOf } from "../../../clone/tasks/naming.ts";
 import { refreshTasks } from "../../../clone/tasks/refresh.ts";
-import {
-  isForBranchOf,
-  isInQueue,
-  lastTicket,
-  type Task,
-  taskState,
-} from "../../../clone/tasks/task.ts";
+import { isForBranchOf, lastTicket, type Task, taskState } from "../../../clone/tasks/task.ts";
 import type { Admission } from "../admit/types.ts";
 import { currentTicket } from "../sharing/lookup.ts";
 import type { Pipeline, Prepared, Queued } from "../types.ts";
@@ -31,11 +24,9 @@ export function taskWithAlternative(
   { queue }: LandingSession,
   candidate: Oid,
 ): Task | undefined {
-  if (context.repositoryOrNull() === null) return undefined;
-  return tasksOf(context).list().find((task) => {
+  return tasksInQueue(context, queue).find((task) => {
     const all = alternativesIn(task.tickets);
-    return all.length > 1 && all.some((one) => one.candidate === candidate) &&
-      isInQueue(task, taskQueueOf(queue));
+    return all.length > 1 && all.some((one) => one.candidate === candidate);
   });
 }
 

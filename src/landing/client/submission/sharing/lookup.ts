@@ -3,7 +3,6 @@ import type { Flags } from "../../../../advice/command.ts";
 import type { Context } from "../../call/context.ts";
 import { assertNumberStands } from "../../call/lost-number.ts";
 import { stateOrNull, ticketEntry } from "../../call/session.ts";
-import { tasksOf } from "../../call/tasks.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { findResult } from "../../../queue/chain/early.ts";
 import { nullIfGap } from "../../../queue/chain/messages.ts";
@@ -15,6 +14,7 @@ import type { Reader } from "../../../clone/tasks/ledger/document.ts";
 import type { LedgerOptions, QueueView } from "../../../clone/tasks/ledger/read.ts";
 import type { Recalled, Selection } from "../../../clone/tasks/ledger/recall.ts";
 import { currentLine } from "../../../clone/working-copy/switch/lines.ts";
+import { listTasks } from "../../call/tasks.ts";
 
 const ledgerOptionsOf = (context: Context): LedgerOptions => ({
   state: stateOrNull(context),
@@ -92,7 +92,7 @@ export function mayBeShared({ queue: newest }: Snapshot): boolean {
 /** The flags of a command that names one of this queue's tasks by its number. */
 export function flagsForNumbers(context: Context, { names, isDefault }: Queue): Flags {
   const clone = context.repositoryOrNull();
-  const tasks = clone ? tasksOf(context).list() : [];
+  const tasks = listTasks(context);
   const isOnLine = clone?.workTree && currentLine(clone, context.remote) !== null;
   return isDefault && !isOnLine && tasks.every((task) => task.isDefault)
     ? {}
