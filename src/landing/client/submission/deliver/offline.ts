@@ -1,28 +1,11 @@
-/** Saves a submission in the outbox while its origin is unreachable. */
-import { spell } from "../../../../advice/spell.ts";
+/** What a submit can tell while its origin is unreachable. */
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
-import { systemClock } from "../../../../platform/clock.ts";
 import { queueNames } from "../../../queue/chain/names.ts";
-import { documentOfQueued, withWarnings } from "../../../reports/documents/documents.ts";
 import { isOfConnection } from "../../../queue/chain/passing-refusal.ts";
 import { isForQueue, type SubmitPlace } from "../../../clone/outbox/matching.ts";
-import { save } from "../../../clone/enqueue/save.ts";
-import { createOutbox } from "../../../clone/outbox/submissions.ts";
-import type { WaitBudget } from "../../../clone/outbox/wait-for-holder.ts";
-import type { ResultDocument } from "../../../reports/documents/schemas.ts";
-import { ignoredOptionsOf } from "../../../clone/enqueue/resubmit.ts";
 import type { SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
-import { type Context, stateFlags } from "../../call/context.ts";
-import type { Call } from "../../call/options.ts";
-import {
-  callerOf,
-  outboxOrNull,
-  placeOf,
-  printableRemote,
-  warnInto,
-  warnOfDamaged,
-} from "../../call/session.ts";
-import { dropCommand } from "./record-clone.ts";
+import type { Context } from "../../call/context.ts";
+import { outboxOrNull, placeOf, printableRemote } from "../../call/session.ts";
 import { unknownBranch } from "../../../clone/enqueue/new-branch.ts";
 import { lastNamedBranch } from "../../../clone/working-copy/last-seen-default.ts";
 
@@ -73,77 +56,6 @@ async function assertSeenBefore({ branch, remote, repository }: Context): Promis
     .filter((name) => name !== "HEAD");
   if (seen.length === 0 || seen.includes(branch)) return;
   throw unknownBranch(branch, `${remote}, when this clone last saw it,`, seen);
-}
-
-type Saving = ReturnType<typeof save>;
-
-const NOT_KNOWN = "its result is unknown, because the origin can't be reached";
-
-/**
- * Saves the submission, or marks its existing record as offline. `place` is the queue, if it was reached before
- * the connection failed.
- */
-export async function saveOffline(
-  context: Call<ResultDocument>,
-  request: SubmitRequest,
-  me: string,
-  reason: AgentqError,
-  { noWait, again, place, budget, warnings, around = (request, save) => save(request) }: {
-    /** Records the task as the request is saved. */
-    readonly around?: (request: SubmitRequest, save: (request: SubmitRequest) => Saving) => Saving;
-    /** The warnings so far. More are added. */
-    readonly warnings: string[];
-    readonly budget: WaitBudget;
-    readonly noWait: boolean;
-    readonly again: boolean;
-    readonly place?: SubmitPlace;
-  },
-): Promise<ResultDocument> {
-  const submissions = await createOutbox(context.stateDirectory, callerOf(context));
-  const { record, fresh } = await around(
-    request,
-    async (request) =>
-      await save(request, place ?? await placeAsSet(context), {
-        clock: systemClock,
-        me,
-        submissions,
-        again,
-        budget,
-        signal: context.signal,
-        onNote: (text) => context.progress.line(text),
-        onWarning: warnInto(context, warnings),
-      }),
-  );
-  warnOfDamaged(context, submissions);
-  context.progress.line(reason.message.replaceAll("\n", " "));
-  const { ticket } = record;
-  const commit = request.candidate.slice(0, 12);
-  const branch = record.branch ?? "the origin's HEAD";
-  let document: ResultDocument;
-  let summary: string;
-  if (ticket !== null) {
-    summary = `${commit} was submitted before, as ticket ${ticket} of ${branch}, which may have ` +
-      "a result by now. Nothing was added to the outbox. To request a new ticket, add --again.";
-    const lacks = ignoredOptionsOf(ticket, record, request);
-    for (const warning of lacks) context.progress.warn(warning);
-    document = withWarnings(documentOfQueued(record, ticket, "queued", NOT_KNOWN), [
-      ...warnings,
-      ...lacks,
-      summary,
-    ]);
-  } else {
-    context.progress.line(
-      `${commit} will be delivered even if you amend it, unless you submit the amended commit. ` +
-        `To withdraw it, run ${dropCommand(context, record)}`,
-    );
-    document = withWarnings(documentOfQueued(record, null, "offline"), warnings);
-    summary =
-      `${commit} is ${fresh || place ? "" : "already "}saved in the outbox for ${branch}. ` +
-      `To deliver it, run ${spell("flush", stateFlags(context))}. The next submit, wait or land ` +
-      "for this queue also delivers it.";
-  }
-  if (await context.report(document, { summary })) submissions.setReported(record, noWait);
-  return document;
 }
 
 /**
