@@ -20,8 +20,9 @@ import { type LandingSession, openSession, reaches, warnInto } from "../call/ses
 import { currentTicket } from "../submission/sharing/lookup.ts";
 import { OPTIONS as SUBMIT_OPTIONS } from "./submit.ts";
 import { assertBranchIsClear, branchOfNumbers, ownBranches, whichBranch } from "../call/branch.ts";
+import { createPipeline } from "../submission/pipeline.ts";
 import { nameOf, revertCommit, type Reverted } from "../submission/prepare/revert-commit.ts";
-import { createPipeline, runSubmit } from "../submission/run.ts";
+import { runSubmit } from "../submission/run.ts";
 import { findCommit, ticketOrCommit } from "./commits/find.ts";
 
 export const OPTIONS = z.extend(
@@ -39,12 +40,9 @@ export const OPTIONS = z.extend(
   { revive: flag },
 );
 
-/** `revive` is optional for callers of {@link run}. */
-type Options = Omit<z.output<typeof OPTIONS>, "revive"> & { readonly revive?: boolean };
-
 export async function run(
   context: Call<ResultDocument>,
-  { message, revive, ...given }: Options,
+  { message, revive, ...given }: z.output<typeof OPTIONS>,
   target: number | string,
 ): Promise<ResultDocument> {
   context.repository();

@@ -20,11 +20,12 @@ import { type Call, waitOptions } from "../call/options.ts";
 import { deliverOutbox } from "../submission/deliver/saved.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue } from "../call/session.ts";
 import { inQueueOfTicket } from "../call/queue-for.ts";
-import { createPipeline, followTicket } from "../submission/run.ts";
+import { followTicket } from "../submission/run.ts";
 import type { PipelineOptions } from "../submission/types.ts";
 import { hasLostBranch, lostBranchError } from "../../clone/tasks/renamed.ts";
 import { isOpen } from "../../clone/tasks/task.ts";
 import { listTasks } from "../call/tasks.ts";
+import { createPipeline } from "../submission/pipeline.ts";
 
 export const OPTIONS = waitOptions;
 

@@ -13,8 +13,6 @@ import type { Doubt } from "../../lander/train/watch-failure.ts";
 
 export interface PipelineOptions extends z.output<typeof waitOptions> {
   readonly attempts: number;
-  /** The text of `submit -m`. */
-  readonly message?: string | undefined;
   /** The text of `--title`. */
   readonly title?: string | undefined;
   readonly noVerify?: boolean | undefined;

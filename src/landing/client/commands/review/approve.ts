@@ -24,12 +24,13 @@ import {
 } from "../../../queue/chain/snapshot.ts";
 import { type Draft, requestOf } from "../../../clone/outbox/request.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
-import { createPipeline, followTicket } from "../../submission/run.ts";
+import { followTicket } from "../../submission/run.ts";
 import { currentTicket, mayBeShared } from "../../submission/sharing/lookup.ts";
 import { requeueReady } from "../../submission/sharing/ready.ts";
 import type { Pipeline } from "../../submission/types.ts";
 import { pushTicket } from "../../../clone/enqueue/push.ts";
 import { nameOfUser } from "../../../clone/working-copy/identity.ts";
+import { createPipeline } from "../../submission/pipeline.ts";
 import { patchSince } from "../commits/patch.ts";
 import { assertNotReplaced } from "./replaced.ts";
 

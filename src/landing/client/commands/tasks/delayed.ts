@@ -18,7 +18,7 @@ import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { editedFilesOf, isRedeliverable } from "../../submission/deliver/redeliverable.ts";
 import { orderOf } from "../../submission/deliver/saved.ts";
 import { describeCandidate } from "../../submission/prepare/candidate.ts";
-import { createPipeline, runSubmit } from "../../submission/run.ts";
+import { runSubmit } from "../../submission/run.ts";
 import { deliverOne } from "../../submission/deliver/saved-record.ts";
 import { faultOf, isDelayed, noteFault } from "../../../clone/tasks/faults.ts";
 import { orElse } from "../../../clone/tasks/holdings.ts";
@@ -37,6 +37,7 @@ import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { nextSubmit } from "./document.ts";
 import { ANY_BRANCH, inQueueOf, ownTasks } from "./find.ts";
 import { hasLostBranch } from "../../../clone/tasks/renamed.ts";
+import { createPipeline } from "../../submission/pipeline.ts";
 
 const FIRST_PAUSE_MS = 2000;
 const MAX_PAUSE_MS = 60_000;

@@ -1,6 +1,5 @@
 /** Applies the guard of enqueue/guard.ts to a call. */
 import { AgentqError } from "../../../../errors.ts";
-import type { Repository } from "../../../../git/repository/repository.ts";
 import { originUrl } from "../../../../git/transport/origin.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { landingsOf } from "../../../queue/chain/early.ts";
@@ -17,10 +16,7 @@ import { spell } from "../../../../advice/spell.ts";
 /** Null if the origin cannot be reached. */
 type Target = { readonly queue: Queue; readonly snapshot: Snapshot } | null;
 
-interface Options extends Partial<Pick<GuardOptions, "command" | "keptFlags" | "onWarning">> {
-  /** Default: the call's clone. */
-  readonly clone?: Repository;
-}
+type Options = Partial<Pick<GuardOptions, "command" | "keptFlags" | "onWarning">>;
 
 export function destinationOf(context: Context, target: Target): Destination {
   const { signal, branch, remote } = context;
@@ -93,13 +89,9 @@ export async function guardRequest(
   context: Context,
   target: Target,
   request: SubmitRequest,
-  {
-    clone = context.repository(),
-    command = "submit",
-    keptFlags = {},
-    onWarning = context.progress.warn,
-  }: Options,
+  { command = "submit", keptFlags = {}, onWarning = context.progress.warn }: Options,
 ): Promise<void> {
+  const clone = context.repository();
   const destination = destinationOf(context, target);
   // A pull request shows its changes to its reviewers, and a trial lands nothing.
   const isOwnLanding = command === "submit" && request.pr === undefined;

@@ -5,6 +5,7 @@ import { hasHalfWrittenMerge } from "../../../../git/merge-state/in-progress-jou
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { spell } from "../../../../advice/spell.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
 import { ownTicketName } from "../../call/ticket-name.ts";
 import { findResult, landingsOf } from "../../../queue/chain/early.ts";
 import { readSnapshot } from "../../../queue/chain/snapshot.ts";
@@ -73,20 +74,22 @@ export async function warnOfConflict(
   }
 }
 
+/** Tries to conclude the merge of `tip` that is in progress in a work tree. `isResolved` says that it has no conflicts there. */
+export type Conclude = (repository: Repository, tip: Oid, isResolved: boolean) => Promise<boolean>;
+
 /**
  * Repeats a refused merge in the work tree and leaves it in progress.
- * @param resolve tries to conclude that merge. `isResolved` says that it has no conflicts here.
  * @returns true if the merge is now clean or was concluded, so that another ticket is worthwhile
  */
 export async function offerResolution(
   context: Context,
   session: LandingSession,
   document: ResultDocument,
-  resolve?: (tip: Oid, isResolved: boolean) => Promise<boolean>,
+  conclude: Conclude,
 ): Promise<boolean> {
   const { progress, remote, signal } = context;
   const repository = context.repository();
-  if (document.reason !== "merge refused" || repository.workTree === null) return false;
+  if (repository.workTree === null) return false;
   if (isManagedByJj(repository)) {
     suggestMerge(context, session, document);
     return false;
@@ -107,7 +110,7 @@ export async function offerResolution(
       signal,
     });
     if (left.left) {
-      if (await resolve?.(tip, left.isResolved === true)) return true;
+      if (await conclude(repository, tip, left.isResolved === true)) return true;
       progress.line(
         `the merge with ${label} is left in progress in ${repository.workTree}. ` +
           `To abandon it, run ${spell("sync", { abort: true })}.`,

@@ -6,14 +6,13 @@ import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { uncommittedChanges } from "../../../../git/worktree/status.ts";
 import { landingsOf } from "../../../queue/chain/early.ts";
-import { REASONS } from "../../../queue/chain/reasons.ts";
 import { readSnapshot } from "../../../queue/chain/snapshot.ts";
 import { recordedIn } from "../../../integrate/provenance/headers.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { charge, type WaitBudget } from "../../../clone/outbox/wait-for-holder.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { isManagedByJj } from "../../../clone/working-copy/state.ts";
-import { offerResolution } from "./conflicts.ts";
+import { type Conclude, offerResolution } from "./conflicts.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
@@ -28,15 +27,15 @@ export interface Retry {
   readonly attempts: number;
   readonly warn: (text: string) => void;
   /** The time that generators may take. */
-  readonly budget?: WaitBudget | undefined;
+  readonly budget: WaitBudget;
   /** Start no merge that the agent would have to finish. */
-  readonly onlyIfGenerated?: boolean | undefined;
+  readonly onlyIfGenerated: boolean;
   /** With `onlyIfGenerated`, a merge that the clone's merge drivers resolve is made too. */
-  readonly triesDrivers?: boolean | undefined;
+  readonly triesDrivers: boolean;
 }
 
 /**
- * The request to queue after a result: the same one if a refused merge has become clean, or a new one if its
+ * The request to queue after a refused merge: the same one if the merge has become clean, or a new one if its
  * conflicts could be resolved. Null if the result stands.
  */
 export async function requestAfterRefusal(
@@ -46,7 +45,7 @@ export async function requestAfterRefusal(
   retry: Retry,
 ): Promise<SubmitRequest | null> {
   const { request, tries, attempts } = retry;
-  if (document.reason !== REASONS.merge || request.pr !== undefined) return null;
+  if (request.pr !== undefined) return null;
   const clone = context.repositoryOrNull();
   const isUnattended = retry.onlyIfGenerated && tries.regenerations === 0;
   if (isUnattended && clone !== null && !holdsWork(clone, request)) return null;
@@ -57,12 +56,7 @@ export async function requestAfterRefusal(
   };
   const isWorthQueueing = retry.onlyIfGenerated || tries.merges + 1 >= attempts
     ? await resolveIfGenerated(context, session, document, conclude, retry.triesDrivers)
-    : await offerResolution(
-      context,
-      session,
-      document,
-      (...how) => conclude(context.repository(), ...how),
-    );
+    : await offerResolution(context, session, document, conclude);
   if (!isWorthQueueing) return null;
   tries[commit === null ? "merges" : "regenerations"]++;
   if (commit === null) return request;
@@ -82,13 +76,10 @@ function holdsWork(clone: Repository, { candidate, replaces }: SubmitRequest): b
   );
 }
 
-/** Tries to conclude the merge of `tip` that is in progress in a work tree. */
-type Conclude = (repository: Repository, tip: Oid, isResolved: boolean) => Promise<boolean>;
-
 async function concludeMerge(
   { signal, progress }: Context,
   { origin }: LandingSession,
-  { request, tries, warn, budget = { left: Infinity } }: Retry,
+  { request, tries, warn, budget }: Retry,
   { repository, tip, isResolved }: { repository: Repository; tip: Oid; isResolved: boolean },
 ): Promise<Oid | null> {
   if (tries.regenerations >= MAX_REPAIRS) {
@@ -121,7 +112,7 @@ async function resolveIfGenerated(
   session: LandingSession,
   document: ResultDocument,
   conclude: Conclude,
-  triesDrivers = false,
+  triesDrivers: boolean,
 ): Promise<boolean> {
   const { signal, progress } = context;
   const { origin, queue } = session;
@@ -143,7 +134,7 @@ async function resolveIfGenerated(
       if (left.paths.length > 0 && !left.areGenerated) return false;
     }
     if (isAsSubmitted(clone, candidate)) {
-      return await offerResolution(context, session, document, (...how) => conclude(clone, ...how));
+      return await offerResolution(context, session, document, conclude);
     }
     const { withScratchWorktree } = await import("../../../clone/working-copy/scratch-worktree.ts");
     const { leaveRefusedMerge } = await import("../../../clone/enqueue/leave-merge.ts");

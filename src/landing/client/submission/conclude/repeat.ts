@@ -5,7 +5,6 @@ import { isSame } from "../../../clone/outbox/matching.ts";
 import type { Outbox } from "../../../clone/outbox/submissions.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import type { SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
-import { suggestMerge } from "./conflicts.ts";
 import type { Call } from "../../call/options.ts";
 import { earlierResult } from "./results.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
@@ -34,6 +33,5 @@ export async function reportEarlier(
   const own = records.filter((one) => one.ticket === ticket);
   const queued = { session, ticket, outbox, records: own, submitted: { request } };
   const document = withWarnings(await remember(context, queued, result), warnings);
-  suggestMerge(context, session, document);
   return await report(context, queued, document);
 }
