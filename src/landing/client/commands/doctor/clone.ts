@@ -93,63 +93,55 @@ function readCommit(repository: Repository, oid: Oid): void {
 /** Checks whether `submit` would accept HEAD without `--candidate`. */
 function workTreeCheck(repository: Repository): Check[] {
   const name = "work-tree";
+  const warning = (message: string, hint: string): Check[] => [check(name, "warn", message, hint)];
   try {
     refuseMarkedBare(repository);
     if (repository.workTree === null) return [];
     refuseCommittedHalf(repository);
     if (hasHalfWrittenMerge(repository)) {
-      return [
-        check(
-          name,
-          "warn",
-          "a merge is half written: a submit or sync was killed, or is still running",
-          `Run ${
-            spell("submit")
-          } without --candidate: it repairs the work tree first. Do not commit the half-written merge.`,
-        ),
-      ];
+      return warning(
+        "a merge is half written: a submit or sync was killed, or is still running",
+        `Run ${
+          spell("submit")
+        } without --candidate: it repairs the work tree first. Do not commit the half-written merge.`,
+      );
     }
     const lock = join(repository.gitDir, "index.lock");
     if (lstatSync(lock, { throwIfNoEntry: false })) {
-      return [
-        check(
-          name,
-          "warn",
-          `${lock} exists: nothing can be merged or committed here`,
-          ERROR_KINDS["index-locked"].hint,
-        ),
-      ];
+      return warning(
+        `${lock} exists: nothing can be merged or committed here`,
+        ERROR_KINDS["index-locked"].hint,
+      );
     }
     const running = operationInProgress(repository);
     if (running !== null && running.operation !== "bisect") {
       const hint = ERROR_KINDS["operation-in-progress"].hint;
-      return [check(name, "warn", `${running.named} is in progress`, hint)];
+      return warning(`${running.named} is in progress`, hint);
     }
     const head = repository.head();
     if (head.oid === null) {
       const hint = `Commit, check out a branch, or name a commit with ${
         spell("submit", { candidate: "REV" })
       }.`;
-      return [check(name, "warn", "HEAD has no commit yet: there is nothing to submit", hint)];
+      return warning("HEAD has no commit yet: there is nothing to submit", hint);
     }
     const [first] = checkedOutChanges(repository, 1);
     const doubt = first && filterDoubt([first]);
-    if (doubt) return [check(name, "warn", doubt.message, doubt.hint)];
+    if (doubt) return warning(doubt.message, doubt.hint);
     const work = first ? null : uncommittedWork(repository);
     const inner = work?.submodules[0];
     if (inner) {
-      const message = `there are ${describeSubmoduleWork(inner)}`;
-      return [check(name, "warn", message, adviceOnSubmodule(repository, inner))];
+      return warning(
+        `there are ${describeSubmoduleWork(inner)}`,
+        adviceOnSubmodule(repository, inner),
+      );
     }
     const path = first?.path ?? work?.paths[0];
-    return [
-      path === undefined ? check(name, "ok", "no uncommitted changes") : check(
-        name,
-        "warn",
-        `there are uncommitted changes, such as ${quotePath(path)}`,
-        ERROR_KINDS["work-tree-dirty"].hint,
-      ),
-    ];
+    if (path === undefined) return [check(name, "ok", "no uncommitted changes")];
+    return warning(
+      `there are uncommitted changes, such as ${quotePath(path)}`,
+      ERROR_KINDS["work-tree-dirty"].hint,
+    );
   } catch (error) {
     if (
       isAgentqError(
@@ -160,19 +152,13 @@ function workTreeCheck(repository: Repository): Check[] {
         "object-too-large",
       )
     ) {
-      return [check(name, "warn", error.message, error.hint)];
+      return warning(error.message, error.hint);
     }
     if (isAgentqError(error, "object-missing") && promisorOf(repository)) {
-      return [
-        check(
-          name,
-          "warn",
-          "the work tree can't be compared with HEAD: this partial clone lacks the objects",
-          `Name the commit with ${
-            spell("submit", { candidate: "REV" })
-          }, or run git checkout first.`,
-        ),
-      ];
+      return warning(
+        "the work tree can't be compared with HEAD: this partial clone lacks the objects",
+        `Name the commit with ${spell("submit", { candidate: "REV" })}, or run git checkout first.`,
+      );
     }
     return [failed(name, error)];
   }
@@ -181,31 +167,30 @@ function workTreeCheck(repository: Repository): Check[] {
 function limitationChecks(repository: Repository): Check[] {
   const { workTree, shallow } = repository;
   const checks: Check[] = [];
+  const warn = (name: string, message: string, hint: string): void =>
+    void checks.push(check(name, "warn", message, hint));
   if (shallow.size > 0) {
-    checks.push(check(
+    warn(
       "shallow",
-      "warn",
       "a shallow clone: the first landing fetches the history into the state directory",
       "No action is needed. From most servers, only recent commits are fetched, unless checks need all history. submit --no-wait needs no history.",
-    ));
+    );
   }
   const promisor = promisorOf(repository);
   if (promisor) {
-    checks.push(check(
+    warn(
       "partial-clone",
-      "warn",
       `a partial clone of ${promisor}: missing objects are fetched when a merge needs them`,
       "If checks read history, land from a clone without a filter. In this one, a failed fetch could make a check fail.",
-    ));
+    );
   }
   // A shallow clone lands in a private repository, whose checkouts are never sparse.
   if (shallow.size === 0 && sparseMatcher(repository) !== null) {
-    checks.push(check(
+    warn(
       "sparse",
-      "warn",
       "a sparse checkout: checks run without the excluded files for tickets from this clone, unless agentq.json has required checks",
       "If a check needs all files, add it to agentq.json.",
-    ));
+    );
   }
   checks.push(...prePushCheck(repository));
   const filters = namedFilters(repository);
@@ -213,38 +198,34 @@ function limitationChecks(repository: Repository): Check[] {
     existsSync(lfsStore(repository));
   const missing = usesLfs && ["git-lfs", "git"].find((program) => !isInstalled(program));
   if (missing) {
-    checks.push(check(
+    warn(
       "lfs",
-      "warn",
       `this clone uses Git LFS, and ${missing} is not installed: new LFS content can't be uploaded`,
       `Install ${missing} before you submit changes to LFS files.`,
-    ));
+    );
   }
   if (usesLfs && repository.config.getAll("http.extraHeader").some((header) => header !== "")) {
-    checks.push(check(
+    warn(
       "lfs-headers",
-      "warn",
       "http.extraHeader is set for all URLs: git-lfs sends it to every host that the LFS server refers it to",
       "If it holds a secret, set it for the origin alone (http.<url>.extraHeader), or use AGENTQ_TOKEN.",
-    ));
+    );
   }
   if (workTree !== null) {
     const fetched = contentOfChecks(repository);
     if ([...filters].some((name) => name !== "lfs" || !fetched.lfs)) {
-      checks.push(check(
+      warn(
         "filters",
-        "warn",
         ".gitattributes names filters (LFS or others): agentq does not run them, so checks see the stored content, such as LFS pointers",
         "Let the verify command fetch what it needs.",
-      ));
+      );
     }
     if (existsSync(join(workTree, ".gitmodules")) && !fetched.submodules) {
-      checks.push(check(
+      warn(
         "submodules",
-        "warn",
         "submodules are not checked out, so checks see empty directories",
         "Let the verify command fetch what it needs.",
-      ));
+      );
     }
   }
   return checks;
