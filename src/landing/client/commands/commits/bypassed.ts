@@ -1,8 +1,8 @@
 /** Finds the commits that reached the branch without a ticket. They lie between one landing and the base of the next. */
-import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { isAgentqError } from "../../../../errors.ts";
 import { type CommitReader, commitsBetween, isAncestor } from "../../../../git/history/history.ts";
 import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
-import type { Oid } from "../../../../git/types.ts";
+import { withCommits } from "../../../queue/chain/chain-commit.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import type { Gap } from "../../../reports/gaps.ts";
@@ -47,7 +47,8 @@ async function read(
     for (const generations of [8, 256]) {
       if (!await origin.filtersCommits?.(signal)) break;
       try {
-        return list(readerOf(await origin.readCommits([tip], signal, generations)), gaps);
+        const commits = [...await origin.readCommits([tip], signal, generations)];
+        return list(withCommits(commits.map(([oid, content]) => ({ oid, content }))), gaps);
       } catch (error) {
         if (!isAgentqError(error, "object-missing")) throw error;
       }
@@ -79,17 +80,4 @@ function list(objects: CommitReader, gaps: readonly Gap[]): Bypassed {
     };
   });
   return { count: all.length, commits };
-}
-
-function readerOf(commits: ReadonlyMap<Oid, Uint8Array>): CommitReader {
-  function dataOf(oid: Oid): Uint8Array {
-    const data = commits.get(oid);
-    if (data) return data;
-    throw new AgentqError("object-missing", `${oid} is not among the newest commits`);
-  }
-  return {
-    has: (oid) => commits.has(oid),
-    read: (oid) => ({ type: "commit", data: dataOf(oid) }),
-    stat: (oid) => ({ type: "commit", size: dataOf(oid).length }),
-  };
 }

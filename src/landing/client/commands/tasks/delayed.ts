@@ -38,16 +38,12 @@ import { nextSubmit } from "./document.ts";
 import { ANY_BRANCH, inQueueOf, ownTasks } from "./find.ts";
 import { hasLostBranch } from "../../../clone/tasks/renamed.ts";
 import { createPipeline } from "../../submission/pipeline.ts";
+import type { Advice } from "./wait/view.ts";
 
 const FIRST_PAUSE_MS = 2000;
 const MAX_PAUSE_MS = 60_000;
 /** How long a fault other than a rate limit is retried. It may be a wrong URL. */
 const OUTAGE_MS = 60_000;
-
-interface Advice {
-  readonly hint: string;
-  readonly command: string | null;
-}
 
 export interface Redelivery {
   /** Whether {@link deliver} has anything to try. */

@@ -13,11 +13,8 @@ import { overtakingOf, vetoOf } from "../../../submission/sharing/objections.ts"
 import { adviceOnUnsent, describeDelay } from "../delayed.ts";
 import { nextSubmit } from "../document.ts";
 import { ANY_BRANCH } from "../find.ts";
-import type { WaitDocument } from "../schemas.ts";
 import type { Options } from "../wait.ts";
-import type { Ending, Item, Need } from "./view.ts";
-
-export type Advice = Pick<WaitDocument, "hint" | "command">;
+import type { Advice, Ending, Item, Need } from "./view.ts";
 
 const advise = (text: string, command: string): Advice => ({
   hint: `${text}, run ${command}`,
