@@ -38,6 +38,7 @@ export async function run(
   if (force) throw new AgentqError("usage", "--force needs --drop ID");
   const document: FlushDocument = { schema: "agentq.flush/1", delivered: [], kept: [] };
   const warnings: string[] = [];
+  const warn = warnInto(context, warnings);
   const submissions = await openOutbox(context.stateDirectory, callerOf(context));
   const order = submissions && await orderOf(context, submissions);
   const records = await submissions?.list({ undelivered: true }) ?? [];
@@ -50,11 +51,10 @@ export async function run(
     const { submission, candidate } = record;
     try {
       if (!await isInScope(record)) {
-        const warning =
+        warn(
           `${candidate.slice(0, 12)} stays in the outbox, because it is for another queue: ` +
-          `${record.branch ?? "HEAD"} of ${record.url}, in ${record.namespace}`;
-        context.progress.warn(warning);
-        warnings.push(warning);
+            `${record.branch ?? "HEAD"} of ${record.url}, in ${record.namespace}`,
+        );
         continue;
       }
       const one = await order!.inTurn(record, () =>
@@ -92,6 +92,13 @@ export async function run(
   await context.report(document);
   return document;
 }
+
+const documentOfDrop = (id: string): FlushDocument => ({
+  schema: "agentq.flush/1",
+  delivered: [],
+  kept: [],
+  dropped: [id],
+});
 
 /** Withdraws a submission that has no ticket. One with an unconfirmed push needs `force`. */
 async function drop(
@@ -143,12 +150,7 @@ async function drop(
     );
   }
   for (const doubt of doubts) context.progress.warn(doubt);
-  const document: FlushDocument = {
-    schema: "agentq.flush/1",
-    delivered: [],
-    kept: [],
-    dropped: [id],
-  };
+  const document = documentOfDrop(id);
   const warnings = [...doubts, ...await warnOfDuplicates(context, submissions!, record)];
   (await dependentsOfDropped(context, submissions!, record)).forEach(warnInto(context, warnings));
   if (warnings.length > 0) document.warnings = warnings;
@@ -226,12 +228,7 @@ async function setAside(
     warnOfDamaged(context, submissions);
     throw new AgentqError("usage", `this machine has no submission ${id}`);
   }
-  const document: FlushDocument = {
-    schema: "agentq.flush/1",
-    delivered: [],
-    kept: [],
-    dropped: [dropped],
-  };
+  const document = documentOfDrop(dropped);
   const store = submissionsDirectory(context.stateDirectory);
   const summary =
     `moved ${dropped} to the dead letters of the queue "submissions" of store:${store}`;

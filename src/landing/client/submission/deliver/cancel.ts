@@ -27,10 +27,11 @@ import { isOnBranch, requestCancels } from "../../../queue/lease/operator.ts";
 import { isSame } from "../../../clone/outbox/matching.ts";
 import { closingOf } from "../../../clone/enqueue/fence.ts";
 import { participantId } from "../../../clone/enqueue/participant.ts";
+import { describeTask } from "../../../clone/tasks/naming.ts";
 import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 import { stopRuns } from "../conclude/results.ts";
 import { listTasks, tasksInQueue, tasksOf } from "../../call/tasks.ts";
-import { findTasks, isInQueue } from "../../../clone/tasks/task.ts";
+import { findTasks, isInQueue, type Task } from "../../../clone/tasks/task.ts";
 
 /** The ticket's result if it has one; `on-branch` if it has landed without a result so far, or the host is landing it. */
 type Outcome = "cancelled" | "on-branch" | ResultEntry;
@@ -157,3 +158,9 @@ export async function closeTask(
   }
   return decision;
 }
+
+/** The error for a task whose saved submission cannot be withdrawn now. */
+export const beingDelivered = (task: Task): AgentqError =>
+  new AgentqError("submission-busy", `another process is delivering ${describeTask(task)}`, {
+    hint: "Run the same command again.",
+  });
