@@ -2,7 +2,9 @@
  * The stat data that the index stores for each file. A file with unchanged stat data is assumed to have
  * unchanged content, unless it was modified in the same instant as the index ("racily clean").
  */
-import type { BigIntStats, Stats } from "node:fs";
+import type { Buffer } from "node:buffer";
+import fs, { type BigIntStats, type Stats } from "node:fs";
+import { withFile } from "../files.ts";
 
 /** The stat fields of an index entry, each truncated to 32 bits as the format requires. */
 export interface StatData {
@@ -56,8 +58,13 @@ function low32(value: bigint | undefined): number {
   return value === undefined ? 0 : Number(BigInt.asUintN(32, value));
 }
 
-export function timestampOf(stat: BigIntStats): Timestamp {
-  return { sec: Number(stat.mtimeNs / BILLION), nsec: Number(stat.mtimeNs % BILLION) };
+/** Reads an index file, with the mtime against which its entries may be racily clean. */
+export function readWithTime(path: string): { data: Buffer; timestamp: Timestamp } {
+  return withFile(path, "r", (fd) => {
+    const { mtimeNs } = fs.fstatSync(fd, { bigint: true });
+    const timestamp = { sec: Number(mtimeNs / BILLION), nsec: Number(mtimeNs % BILLION) };
+    return { data: fs.readFileSync(fd), timestamp };
+  });
 }
 
 /** Which stat fields are compared. */

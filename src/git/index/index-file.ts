@@ -9,12 +9,12 @@
  * cut fails its checksum and can be rebuilt from the files.
  */
 import type { Buffer } from "node:buffer";
-import fs, { constants } from "node:fs";
+import fs from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { showLife } from "../../platform/process/liveness.ts";
-import { type Timestamp, timestampOf } from "./file-stat.ts";
+import { readWithTime, type Timestamp } from "./file-stat.ts";
 import {
   breakStaleLock,
   createLock,
@@ -31,6 +31,7 @@ import type { ObjectFormat, ObjectReader } from "../types.ts";
 import { removeFile } from "../../platform/fs/remove-file.ts";
 import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
 import { SHA1 } from "../objects/object-format.ts";
+import { withFile, writeAll } from "../files.ts";
 
 export interface IndexFile extends IndexContent {
   /** The index file's mtime, used to detect racily clean entries. Null if there is no index. */
@@ -53,23 +54,14 @@ export function readIndex(path: string, objects: ObjectReader): IndexFile {
  * @throws `index-corrupt`, `index-unsupported`, `io-error`
  */
 export function readSparseIndex(path: string, format: ObjectFormat = SHA1): IndexFile {
-  let fd: number;
+  // A split index marks the shared file's racy entries itself, so its mtime is valid for both files.
+  const shared = (checksum: string) => readOr(join(dirname(path), `sharedindex.${checksum}`));
   try {
-    fd = fs.openSync(path, constants.O_RDONLY);
+    const { data, timestamp } = readWithTime(path);
+    return { ...parseIndex(data, path, shared, format), timestamp };
   } catch (error) {
     if (errnoOf(error) === "ENOENT") return EMPTY;
     throw ioError("read", path, error);
-  }
-  try {
-    const stat = fs.fstatSync(fd, { bigint: true });
-    const data = fs.readFileSync(fd);
-    // A split index marks the shared file's racy entries itself, so its mtime is valid for both files.
-    const shared = (checksum: string) => readOr(join(dirname(path), `sharedindex.${checksum}`));
-    return { ...parseIndex(data, path, shared, format), timestamp: timestampOf(stat) };
-  } catch (error) {
-    throw ioError("read", path, error);
-  } finally {
-    fs.closeSync(fd);
   }
 }
 
@@ -148,7 +140,11 @@ export function lockIndex(
       try {
         const entries = sorted(content.entries);
         const data = serializeIndex({ entries, cacheTree: content.cacheTree }, format);
-        writeWhole(temp, data, path, options.sync ?? false);
+        withFile(temp, "wx", (fd) => {
+          writeAll(fd, data, 0);
+          keepPermissions(fd, path);
+          if (options.sync) fs.fsyncSync(fd);
+        });
         fs.renameSync(temp, path);
       } catch (error) {
         removeFile(temp);
@@ -158,17 +154,6 @@ export function lockIndex(
       }
     },
   };
-}
-
-function writeWhole(temp: string, data: Uint8Array, path: string, sync: boolean): void {
-  const fd = fs.openSync(temp, "wx", 0o666);
-  try {
-    for (let at = 0; at < data.length;) at += fs.writeSync(fd, data, at, data.length - at, at);
-    keepPermissions(fd, path);
-    if (sync) fs.fsyncSync(fd);
-  } finally {
-    fs.closeSync(fd);
-  }
 }
 
 /** A shared repository's index stays readable and writable for its group. */

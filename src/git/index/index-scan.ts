@@ -5,7 +5,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { expectMuchWork } from "../../platform/jit.ts";
-import { type Timestamp, timestampOf } from "./file-stat.ts";
+import { readWithTime, type Timestamp } from "./file-stat.ts";
 import {
   fixedEntryBytes,
   hasItsChecksum,
@@ -38,8 +38,12 @@ export function scanIndex(
   files: WorkTree,
   onEntry?: (path: string, mode: number) => void,
 ): Scan | null {
-  const file = readWithTime(path);
-  if (file === null) return null;
+  let file: ReturnType<typeof readWithTime>;
+  try {
+    file = readWithTime(path);
+  } catch {
+    return null;
+  }
   const { data, timestamp } = file;
   const format = formatOf(tree);
   const fixed = fixedEntryBytes(format);
@@ -148,19 +152,5 @@ function isCurrentDirectory(path: string): boolean {
     return here!.dev === there!.dev && here!.ino === there!.ino;
   } catch {
     return false;
-  }
-}
-
-function readWithTime(path: string): { data: Buffer; timestamp: Timestamp } | null {
-  try {
-    const fd = fs.openSync(path, "r");
-    try {
-      const timestamp = timestampOf(fs.fstatSync(fd, { bigint: true }));
-      return { data: fs.readFileSync(fd), timestamp };
-    } finally {
-      fs.closeSync(fd);
-    }
-  } catch {
-    return null;
   }
 }

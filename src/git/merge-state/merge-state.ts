@@ -10,6 +10,7 @@ import type { Repository } from "../repository/repository.ts";
 import type { Oid } from "../types.ts";
 import { compileWildmatch } from "../paths/wildmatch.ts";
 import { OID_PATTERN } from "../objects/object-format.ts";
+import { writeAndSync } from "../files.ts";
 
 const ADOPTED = "agentq-adopted";
 const REGENERATING = "agentq-regenerating";
@@ -152,13 +153,7 @@ function commentPrefix(config: GitConfig): string {
 export function writeSynced(path: string, content: string | Uint8Array): void {
   const temp = `${path}.agentq-new`;
   try {
-    const fd = fs.openSync(temp, "w", 0o666);
-    try {
-      fs.writeFileSync(fd, content);
-      fs.fsyncSync(fd);
-    } finally {
-      fs.closeSync(fd);
-    }
+    writeAndSync(temp, content);
     fs.renameSync(temp, path);
   } catch (error) {
     throw ioError("write", path, error);

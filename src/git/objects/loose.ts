@@ -18,7 +18,6 @@ import {
   statSync,
   unlinkSync,
   utimesSync,
-  writeSync,
 } from "node:fs";
 import { dirname } from "node:path";
 import { flushDrive } from "../../platform/macos.ts";
@@ -31,6 +30,7 @@ import { isLargeBlob, MAX_OBJECT, objectTooLarge } from "./object-size.ts";
 import type { StoredBlob } from "./stored-blob.ts";
 import type { ObjectType, Oid, RawObject } from "../types.ts";
 import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
+import { withFile, writeAll } from "../files.ts";
 
 const HEADER = /^(commit|tree|blob|tag) (0|[1-9][0-9]*)$/;
 
@@ -135,12 +135,7 @@ export function statLoose(objectsDir: string, oid: Oid): { type: ObjectType; siz
   const head = Buffer.allocUnsafe(4096);
   let length: number;
   try {
-    const fd = openSync(path, "r");
-    try {
-      length = readSync(fd, head, 0, head.length, 0);
-    } finally {
-      closeSync(fd);
-    }
+    length = withFile(path, "r", (fd) => readSync(fd, head, 0, head.length, 0));
   } catch (cause) {
     if (isMissing(cause)) return null;
     throw ioError(path, cause);
@@ -194,13 +189,10 @@ export function prefixedLoose(objectsDir: string, prefix: string): Oid[] {
 }
 
 export function fsyncDirectory(path: string): void {
-  const fd = openSync(path, "r");
-  try {
+  withFile(path, "r", (fd) => {
     fsyncSync(fd);
     flushDrive(fd);
-  } finally {
-    closeSync(fd);
-  }
+  });
 }
 
 /**
@@ -274,7 +266,7 @@ export function writeLoose(
       directories.add(directory);
       if (sharedMode) chmodSync(temp, 0o400 | (sharedMode & 0o444));
       for (const piece of "chunks" in object ? deflateBlob(object) : [deflateObject(object)]) {
-        for (let done = 0; done < piece.length;) done += writeSync(fd, piece, done);
+        writeAll(fd, piece);
       }
     }
     for (const { fd } of pending) fsyncSync(fd);

@@ -9,7 +9,7 @@
  */
 import { Buffer } from "node:buffer";
 import { createHash, randomUUID } from "node:crypto";
-import { closeSync, fstatSync, fsyncSync, ftruncateSync, openSync, writeSync } from "node:fs";
+import { closeSync, fstatSync, fsyncSync, ftruncateSync, openSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { crc32, deflateSync } from "node:zlib";
 import { throwIfAborted } from "../../platform/clock.ts";
@@ -23,10 +23,11 @@ import {
   type ResolveOptions,
 } from "./pack-resolve.ts";
 import { corrupt, fileSource, packCutOff, type PackSource, WINDOW } from "./pack-source.ts";
-import { discard, installPack, type StoreOptions, temporaryFile, writeAll } from "./pack-store.ts";
+import { discard, installPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
 import { entryHeader, entryTable, type PackedEntry, packHeader } from "./pack-write.ts";
 import type { ObjectFormat, Oid, RawObject } from "../types.ts";
 import { SHA1 } from "../objects/object-format.ts";
+import { writeAll } from "../files.ts";
 
 export interface IndexOptions extends StoreOptions, ResolveOptions {}
 
@@ -178,12 +179,12 @@ function complete(fd: number, source: PackSource, pack: ResolvedPack, format: Ob
   const added: PackedEntry[] = [];
   for (const [oid, { type, data }] of pack.missingBases) {
     const chunk = Buffer.concat([entryHeader(TYPES.indexOf(type), data.length), deflateSync(data)]);
-    writeAt(fd, chunk, offset);
+    writeAll(fd, chunk, offset);
     added.push({ oid, offset, crc: crc32(chunk) });
     offset += chunk.length;
   }
   const table = entryTable(added, pack.table);
-  writeAt(fd, packHeader(table.offsets.length), 0);
+  writeAll(fd, packHeader(table.offsets.length), 0);
   const hash = createHash(format.name);
   const whole = fileSource(fd);
   for (let at = 0; at < whole.size;) {
@@ -192,12 +193,6 @@ function complete(fd: number, source: PackSource, pack: ResolvedPack, format: Ob
     at += chunk.length;
   }
   const checksum = hash.digest();
-  writeAt(fd, checksum, offset);
+  writeAll(fd, checksum, offset);
   return { table, checksum };
-}
-
-function writeAt(fd: number, data: Uint8Array, position: number): void {
-  for (let done = 0; done < data.length;) {
-    done += writeSync(fd, data, done, data.length - done, position + done);
-  }
 }

@@ -1,6 +1,6 @@
 /** Reads the pack names in a multi-pack-index (gitformat-pack, chunk `PNAM`). It is not used to look up objects. */
-import { Buffer } from "node:buffer";
-import { closeSync, openSync, readdirSync, readSync } from "node:fs";
+import { readdirSync } from "node:fs";
+import { readAt, withFile } from "../files.ts";
 
 const HEADER = 12;
 const ROW = 12;
@@ -22,34 +22,25 @@ export function indexedPacks(packDirectory: string, files: readonly string[]): S
         if (name.endsWith(".midx")) paths.push(`${layers}/${name}`);
       }
     }
-    const lists = paths.map(namesIn);
+    const lists = paths.map((path) => withFile(path, "r", packNamesIn));
     return lists.every((list) => list !== null) ? new Set(lists.flat()) : null;
   } catch {
     return null;
   }
 }
 
-function namesIn(path: string): string[] | null {
-  const fd = openSync(path, "r");
-  const read = (position: number, length: number): Buffer => {
-    const bytes = Buffer.alloc(length);
-    return bytes.subarray(0, readSync(fd, bytes, 0, length, position));
-  };
-  try {
-    const header = read(0, HEADER);
-    if (header.toString("latin1", 0, 4) !== "MIDX") return null;
-    const table = read(HEADER, (header[6]! + 1) * ROW);
-    for (let at = 0; at + 2 * ROW <= table.length; at += ROW) {
-      if (table.toString("latin1", at, at + 4) !== "PNAM") continue;
-      const start = Number(table.readBigUInt64BE(at + 4));
-      const length = Number(table.readBigUInt64BE(at + ROW + 4)) - start;
-      if (length > MAX_NAMES_BYTES) return null;
-      const names = read(start, length).toString("latin1").split("\0").filter(Boolean);
-      if (names.length !== header.readUInt32BE(8)) return null;
-      return names.map((name) => name.replace(/\.\w+$/, ""));
-    }
-    return null;
-  } finally {
-    closeSync(fd);
+function packNamesIn(fd: number): string[] | null {
+  const header = readAt(fd, 0, HEADER);
+  if (header.toString("latin1", 0, 4) !== "MIDX") return null;
+  const table = readAt(fd, HEADER, (header[6]! + 1) * ROW);
+  for (let at = 0; at + 2 * ROW <= table.length; at += ROW) {
+    if (table.toString("latin1", at, at + 4) !== "PNAM") continue;
+    const start = Number(table.readBigUInt64BE(at + 4));
+    const length = Number(table.readBigUInt64BE(at + ROW + 4)) - start;
+    if (length > MAX_NAMES_BYTES) return null;
+    const names = readAt(fd, start, length).toString("latin1").split("\0").filter(Boolean);
+    if (names.length !== header.readUInt32BE(8)) return null;
+    return names.map((name) => name.replace(/\.\w+$/, ""));
   }
+  return null;
 }

@@ -18,8 +18,9 @@ import type { FetchTarget, ObjectFormat, Oid } from "../types.ts";
 import { entryAt, TYPES } from "./pack-entry.ts";
 import { type LocatedEntry, locateEntries } from "./pack-layout.ts";
 import { fileSource, type PackSource } from "./pack-source.ts";
-import { discard, installPack, temporaryFile, writeAll } from "./pack-store.ts";
+import { discard, installPack, temporaryFile } from "./pack-store.ts";
 import { entryHeader, type PackedEntry, packHeader } from "./pack-write.ts";
+import { writeAll } from "../files.ts";
 
 const REF_DELTA = 7;
 /** An index is read whole, which pays only if it has at most this many bytes for each wanted object. */
@@ -166,9 +167,7 @@ function seal(fd: number, count: number, buffer: Buffer, format: ObjectFormat): 
     hash.update(buffer.subarray(0, read));
   }
   const checksum = hash.digest();
-  for (let done = 0; done < checksum.length;) {
-    done += fs.writeSync(fd, checksum, done, checksum.length - done, size + done);
-  }
+  writeAll(fd, checksum, size);
   fs.fsyncSync(fd);
   return checksum;
 }

@@ -1,9 +1,10 @@
 /** Random access to the bytes of an incoming pack, in a file or in memory. */
 import { Buffer } from "node:buffer";
-import { fstatSync, readSync } from "node:fs";
+import { fstatSync } from "node:fs";
 import { crc32 } from "node:zlib";
 import { AgentqError } from "../../errors.ts";
 import { cutOff } from "../transport/pkt-line.ts";
+import { readAt } from "../files.ts";
 
 /** Bytes read at once. */
 export const WINDOW = 256 * 1024;
@@ -43,15 +44,8 @@ export function fileSource(fd: number): PackSource {
     read(offset, length) {
       const wanted = Math.max(0, Math.min(length, size - offset));
       if (offset < start || offset + wanted > start + window.length) {
-        const data = Buffer.allocUnsafeSlow(Math.min(Math.max(wanted, WINDOW), size - offset));
-        let done = 0;
-        while (done < data.length) {
-          const got = readSync(fd, data, done, data.length - done, offset + done);
-          if (got === 0) break;
-          done += got;
-        }
+        window = readAt(fd, offset, Math.min(Math.max(wanted, WINDOW), size - offset));
         start = offset;
-        window = data.subarray(0, done);
       }
       return window.subarray(offset - start, offset - start + wanted);
     },

@@ -21,6 +21,7 @@ import { sharedBits } from "../repository/shared-repository.ts";
 import type { ObjectFormat, ObjectReader } from "../types.ts";
 import { openTemporary, removeAbandoned } from "../../platform/fs/temporary.ts";
 import { formatOf, OBJECT_FORMATS } from "../objects/object-format.ts";
+import { writeAll } from "../files.ts";
 
 export interface StoreOptions {
   /** The permission bits that `core.sharedRepository` adds (0 for none). */
@@ -196,9 +197,4 @@ function writeObjects(
   }
   writeAll(fd, Buffer.concat(waiting));
   return { checksum: step.value, entries };
-}
-
-/** Writes all of `data` at the file's position. */
-export function writeAll(fd: number, data: Uint8Array): void {
-  for (let done = 0; done < data.length;) done += fs.writeSync(fd, data, done, data.length - done);
 }

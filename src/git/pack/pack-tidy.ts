@@ -27,11 +27,12 @@ import { oidBytes } from "../objects/oid.ts";
 import { deltify } from "./pack-deltify.ts";
 import { withKeep } from "./pack-keep.ts";
 import { isOwnPack } from "./pack-name.ts";
-import { discard, installPack, type StoreOptions, temporaryFile, writeAll } from "./pack-store.ts";
+import { discard, installPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
 import { type PackedEntry, packHeader } from "./pack-write.ts";
 import { backdatePack, removeStaleMultiPackIndex } from "./stale-multi-pack-index.ts";
 import { OID_PATTERN, SHA1 } from "../objects/object-format.ts";
 import type { ObjectFormat } from "../types.ts";
+import { writeAll } from "../files.ts";
 
 const PACK_FILE = new RegExp(String.raw`^(pack-${OID_PATTERN})\.(.+)$`);
 

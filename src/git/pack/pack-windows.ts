@@ -3,9 +3,10 @@
  * open files. No file is read whole or memory-mapped.
  */
 import { Buffer } from "node:buffer";
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
 import { createBoundedCache } from "../objects/bounded-cache.ts";
+import { readAt } from "../files.ts";
 
 /** The largest slice that is cached, in bytes. */
 const KEEP = 256 * 1024;
@@ -74,29 +75,21 @@ export function createSlicePool(budget: number, maxOpen = 128): SlicePool {
     return opened;
   }
 
-  function readAt(path: string, offset: number, length: number): Buffer {
+  function readFrom(path: string, offset: number, length: number): Buffer {
     const { fd } = descriptor(path);
-    const data = Buffer.allocUnsafeSlow(length);
-    let done = 0;
-    while (done < length) {
-      let got: number;
-      try {
-        got = readSync(fd, data, done, length - done, offset + done);
-      } catch (cause) {
-        const code = (cause as { code?: string }).code;
-        if (code === "ESTALE") {
-          forget(path);
-          throw new FileVanished(path);
-        }
-        throw new AgentqError("io-error", `Cannot read ${path} (${code || cause}).`, {
-          cause,
-          details: { path },
-        });
+    try {
+      return readAt(fd, offset, length);
+    } catch (cause) {
+      const code = (cause as { code?: string }).code;
+      if (code === "ESTALE") {
+        forget(path);
+        throw new FileVanished(path);
       }
-      if (got === 0) break;
-      done += got;
+      throw new AgentqError("io-error", `Cannot read ${path} (${code || cause}).`, {
+        cause,
+        details: { path },
+      });
     }
-    return data.subarray(0, done);
   }
 
   function forget(path: string): void {
@@ -115,7 +108,7 @@ export function createSlicePool(budget: number, maxOpen = 128): SlicePool {
       if (last && last.start === offset && last.data.length === length) return last.data;
       const hit = chunks.get(offset);
       if (hit && hit.data.length === length) return (last = hit).data;
-      const data = readAt(path, offset, length);
+      const data = readFrom(path, offset, length);
       if (data.length < length) {
         throw new AgentqError("repository-corrupt", `${path} is cut off.`, { details: { path } });
       }
@@ -131,7 +124,7 @@ export function createSlicePool(budget: number, maxOpen = 128): SlicePool {
       const length = Math.max(0, Math.min(wanted, descriptor(path).size - offset));
       const again = inside(last, offset, length);
       if (again) return again;
-      if (length > STRIDE) return readAt(path, offset, length);
+      if (length > STRIDE) return readFrom(path, offset, length);
       const region = Math.floor(offset / STRIDE);
       const hit = windows.get(region);
       const found = inside(hit, offset, length);
@@ -141,8 +134,8 @@ export function createSlicePool(budget: number, maxOpen = 128): SlicePool {
       }
       // The whole region is read only for a reader that moves through it. For scattered reads it would be wasted.
       last = hit === undefined || Math.abs(offset - hit.start) > 2 * FIRST
-        ? { start: offset, data: readAt(path, offset, Math.max(length, FIRST)) }
-        : { start: region * STRIDE, data: readAt(path, region * STRIDE, 2 * STRIDE) };
+        ? { start: offset, data: readFrom(path, offset, Math.max(length, FIRST)) }
+        : { start: region * STRIDE, data: readFrom(path, region * STRIDE, 2 * STRIDE) };
       windows.set(region, last, last.data.length);
       return inside(last, offset, length) ?? last.data.subarray(offset - last.start);
     };

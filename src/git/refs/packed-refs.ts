@@ -4,11 +4,12 @@
  * renaming, so an open file is a consistent snapshot.
  */
 import { Buffer } from "node:buffer";
-import { closeSync, fstatSync, openSync, readSync } from "node:fs";
+import { closeSync, fstatSync, openSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../types.ts";
 import { OID_PATTERN } from "../objects/object-format.ts";
 import { isOid } from "../objects/oid.ts";
+import { readAt } from "../files.ts";
 
 const REF_LINE = new RegExp(`^${OID_PATTERN} .`);
 
@@ -89,16 +90,8 @@ export function parsePackedRefs(content: Uint8Array, path = "packed-refs"): Pack
 
 /** Binary-searches an open, sorted file. */
 function searchable(fd: number, size: number, start: number, path: string): PackedRefs {
-  function text(at: number, length: number): string {
-    const data = Buffer.allocUnsafe(Math.max(0, Math.min(length, size - at)));
-    let done = 0;
-    while (done < data.length) {
-      const got = readSync(fd, data, done, data.length - done, at + done);
-      if (got === 0) break;
-      done += got;
-    }
-    return data.toString("latin1", 0, done);
-  }
+  const text = (at: number, length: number): string =>
+    readAt(fd, at, Math.max(0, Math.min(length, size - at))).toString("latin1");
 
   /** Finds the first ref line that starts at or after `at`. Returns its start, end and name. */
   function refFrom(at: number): { begin: number; end: number; name: string } | null {
@@ -194,29 +187,14 @@ export function withPackedRefs<T>(commonDir: string, work: (refs: PackedRefs) =>
   }
   try {
     const { size } = fstatSync(fd);
-    // For a large file, read only the header at first.
-    const head = Buffer.allocUnsafe(size <= WHOLE ? size : 1024);
-    let got = 0;
-    while (got < head.length) {
-      const more = readSync(fd, head, got, head.length - got, got);
-      if (more === 0) break;
-      got += more;
+    if (size > WHOLE) {
+      const head = readAt(fd, 0, 1024).toString("latin1");
+      const header = head.slice(0, head.indexOf("\n") + 1);
+      if (/^# pack-refs with:.* sorted( |\n)/.test(header)) {
+        return work(searchable(fd, size, header.length, path));
+      }
     }
-    let text = head.toString("latin1", 0, got);
-    if (got === size && size <= WHOLE) return work(fromText(text, path));
-    const header = text.slice(0, text.indexOf("\n") + 1);
-    if (/^# pack-refs with:.* sorted( |\n)/.test(header)) {
-      return work(searchable(fd, size, header.length, path));
-    }
-    const rest = Buffer.allocUnsafe(size - got);
-    let at = 0;
-    while (at < rest.length) {
-      const more = readSync(fd, rest, at, rest.length - at, got + at);
-      if (more === 0) break;
-      at += more;
-    }
-    text += rest.toString("latin1", 0, at);
-    return work(fromText(text, path));
+    return work(fromText(readAt(fd, 0, size).toString("latin1"), path));
   } finally {
     closeSync(fd);
   }

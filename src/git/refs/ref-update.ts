@@ -10,17 +10,14 @@
  */
 import { Buffer } from "node:buffer";
 import {
-  closeSync,
+  appendFileSync,
   existsSync,
-  fsyncSync,
-  openSync,
   readdirSync,
   readFileSync,
   renameSync,
   rmdirSync,
   statSync,
   unlinkSync,
-  writeFileSync,
 } from "node:fs";
 import { basename, dirname } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
@@ -39,6 +36,7 @@ import { forgetStack, TABLES_LIST } from "./reftable/stack.ts";
 import { changeStack, peeledTag, type StackChange, stackSettings } from "./reftable/write.ts";
 import type { ObjectReader, Oid } from "../types.ts";
 import { formatOf, OID_PATTERN } from "../objects/object-format.ts";
+import { writeAndSync } from "../files.ts";
 
 export interface RefHome extends RefDirectories {
   readonly bare: boolean;
@@ -258,16 +256,6 @@ function removeEmpty(path: string): boolean {
   return true;
 }
 
-function writeSynced(path: string, content: string): void {
-  const fd = openSync(path, "w", 0o666);
-  try {
-    writeFileSync(fd, Buffer.from(content, "latin1"));
-    fsyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
-}
-
 /** Replaces the ref's file. `before` runs after the new value is synced and before it is renamed into place. */
 function put(home: RefDirectories, name: string, content: string, before: () => void): void {
   const path = refPath(home, name);
@@ -276,7 +264,7 @@ function put(home: RefDirectories, name: string, content: string, before: () => 
   // The lock excludes other writers of this file, so it is safe to overwrite one left by a crash.
   const value = pendingValue(path);
   try {
-    writeSynced(value, content);
+    writeAndSync(value, Buffer.from(content, "latin1"));
     before();
     renameSync(value, path);
   } catch (error) {
@@ -341,10 +329,5 @@ function appendReflog(home: RefHome, name: string, old: Oid | null, change: RefC
   const line =
     `${old ?? formatOf(change.new).zero} ${change.new} ${change.identity ?? DEFAULT_IDENTITY} ` +
     `${reflogTime()}\t${Buffer.from(message, "utf8").toString("latin1")}\n`;
-  const fd = openSync(path, "a", 0o666);
-  try {
-    writeFileSync(fd, Buffer.from(line, "latin1"));
-  } finally {
-    closeSync(fd);
-  }
+  appendFileSync(path, line, "latin1");
 }

@@ -1,8 +1,8 @@
 /** Git runs ssh, credential helpers and askpass at the top of the work tree, wherever it was called. */
-import { Buffer } from "node:buffer";
 import fs, { existsSync } from "node:fs";
 import { resolve } from "node:path";
 import { shell } from "../../platform/process/shell.ts";
+import { readAt, withFile } from "../files.ts";
 
 /** Returns the spawn option that runs a program in `base`, or no option if that directory has been deleted. */
 export function runFrom(base: string): { cwd?: string } {
@@ -27,14 +27,9 @@ export function startable(
 function isBareScript(path: string): boolean {
   try {
     fs.accessSync(path, fs.constants.X_OK);
-    const fd = fs.openSync(path, fs.constants.O_RDONLY | fs.constants.O_NONBLOCK);
-    try {
-      const bytes = Buffer.alloc(80);
-      const start = bytes.toString("latin1", 0, fs.readSync(fd, bytes));
-      return !start.startsWith("#!") && !start.includes("\0");
-    } finally {
-      fs.closeSync(fd);
-    }
+    const flags = fs.constants.O_RDONLY | fs.constants.O_NONBLOCK;
+    const start = withFile(path, flags, (fd) => readAt(fd, 0, 80)).toString("latin1");
+    return !start.startsWith("#!") && !start.includes("\0");
   } catch {
     return false;
   }

@@ -14,6 +14,7 @@ import type { Repository } from "../repository/repository.ts";
 import { isFileMode, isTreeMode, parseTree } from "../objects/tree.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { withFile } from "../files.ts";
 
 export interface WorkTreeSettings {
   /** core.fileMode: whether the executable bit on disk is trusted. */
@@ -203,21 +204,13 @@ export function leafFiles(
 export function workTreeFiles(workTree: string, name = ".gitattributes"): AttributeFiles {
   const flags = fs.constants.O_RDONLY | (fs.constants.O_NOFOLLOW ?? 0);
   return (directory) => {
-    let fd: number;
     try {
       const path = join(workTree, Buffer.from(directory, "latin1").toString("utf8"), name);
       // Most directories have none, and an exception costs far more than this call.
       if (!fs.existsSync(path)) return null;
-      fd = fs.openSync(path, flags);
+      return withFile(path, flags, (fd) => fs.readFileSync(fd));
     } catch {
       return null;
-    }
-    try {
-      return fs.readFileSync(fd);
-    } catch {
-      return null;
-    } finally {
-      fs.closeSync(fd);
     }
   };
 }

@@ -14,6 +14,7 @@ import { type StatData, statData } from "../index/file-stat.ts";
 import { MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
 import { quotePath } from "../paths/path-quote.ts";
 import type { ChunkedBlob } from "../types.ts";
+import { withFile, writeAll } from "../files.ts";
 
 export interface WorkTree {
   /** An absolute path without a final slash. */
@@ -129,14 +130,7 @@ export function openWorkTree(root: string): WorkTree {
   };
 
   const reading = <T>(path: string, read: (fd: number) => T): T =>
-    guarded("read", path, () => {
-      const fd = fs.openSync(at(path), READ);
-      try {
-        return read(fd);
-      } finally {
-        fs.closeSync(fd);
-      }
-    });
+    guarded("read", path, () => withFile(at(path), READ, read));
 
   const list = (directory: string): Listed[] => {
     if (!isReal(directory)) return [];
@@ -229,7 +223,7 @@ export function openWorkTree(root: string): WorkTree {
         const fd = fs.openSync(at(path), CREATE, executable ? 0o777 : 0o666);
         try {
           for (const chunk of "chunks" in content ? content.chunks() : [content]) {
-            for (let done = 0; done < chunk.length;) done += fs.writeSync(fd, chunk, done);
+            writeAll(fd, chunk);
           }
           return statData(fs.fstatSync(fd, { bigint: true }));
         } finally {

@@ -4,12 +4,13 @@
  * Reading takes no lock. A table never changes, but a compaction may delete it at any time. The list has then
  * changed too, and the read starts again.
  */
-import { Buffer } from "node:buffer";
+import type { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { AgentqError } from "../../../errors.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import { DELETION, FormatError, mergeRecords, type Section, type TableRecord } from "./format.ts";
 import { openTable, type Table, type TableSource, UnsupportedTable } from "./table-reader.ts";
+import { readAt, withFile } from "../../files.ts";
 
 export const TABLES_LIST = "tables.list";
 
@@ -139,25 +140,17 @@ function fileSource(path: string): TableSource {
 
 /** Reads up to `length` bytes, and returns them with the size of the file. */
 function readPart(path: string, at: number, length: number): { size: number; bytes: Buffer } {
-  let fd: number | undefined;
   try {
-    fd = fs.openSync(path, READ);
-    const stat = fs.fstatSync(fd);
-    if (!stat.isFile()) throw damaged(path, "it is not a regular file");
-    const bytes = Buffer.allocUnsafe(Math.max(0, Math.min(length, stat.size - at)));
-    let done = 0;
-    while (done < bytes.length) {
-      const count = fs.readSync(fd, bytes, done, bytes.length - done, at + done);
-      if (count === 0) break;
-      done += count;
-    }
-    return { size: stat.size, bytes: bytes.subarray(0, done) };
+    return withFile(path, READ, (fd) => {
+      const stat = fs.fstatSync(fd);
+      if (!stat.isFile()) throw damaged(path, "it is not a regular file");
+      const bytes = readAt(fd, at, Math.max(0, Math.min(length, stat.size - at)));
+      return { size: stat.size, bytes };
+    });
   } catch (cause) {
     // NFS reports a file that another machine deleted as stale.
     const isMissing = ["ENOENT", "ENOTDIR", "ESTALE"].includes(errnoOf(cause) ?? "");
     throw isMissing ? new MissingTable(path) : ioError("read", path, cause);
-  } finally {
-    if (fd !== undefined) fs.closeSync(fd);
   }
 }
 

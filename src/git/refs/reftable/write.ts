@@ -33,6 +33,7 @@ import { logRecords } from "./read.ts";
 import { type LogEdit, logRecord, type RefEdit, refRecord } from "./records.ts";
 import { forgetStack, mergedRecords, readStack, type Stack, TABLES_LIST } from "./stack.ts";
 import { type Sections, serializeTable } from "./table-writer.ts";
+import { withFile } from "../../files.ts";
 
 export interface StackChange {
   readonly refs: readonly RefEdit[];
@@ -200,14 +201,11 @@ function replaceFile(directory: string, name: string, content: Buffer, sharedMod
   writingTo(path, () => {
     // A killed process, perhaps another user's, may have left this file.
     removeFile(pending);
-    const fd = fs.openSync(pending, "wx", 0o666);
-    try {
+    withFile(pending, "wx", (fd) => {
       fs.writeFileSync(fd, content);
       if (sharedMode) fs.fchmodSync(fd, sharedBits(fs.fstatSync(fd).mode & 0o7777, sharedMode));
       nodeFiles.sync("reftable.sync", fd);
-    } finally {
-      fs.closeSync(fd);
-    }
+    });
     fs.renameSync(pending, path);
   });
 }

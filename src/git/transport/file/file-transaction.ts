@@ -15,7 +15,7 @@ import { dirname, join } from "node:path";
 import { AgentqError } from "../../../errors.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import { fsyncDirectory } from "../../objects/loose.ts";
-import { discard, writeAll } from "../../pack/pack-store.ts";
+import { discard } from "../../pack/pack-store.ts";
 import { reflogTime } from "../../refs/reflog.ts";
 import { sharedBits } from "../../repository/shared-repository.ts";
 import { makeSharedDirectory } from "./shared-directory.ts";
@@ -23,6 +23,7 @@ import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { formatOf } from "../../objects/object-format.ts";
 import type { RefUpdate } from "../../types.ts";
 import type { PreparedRefs, RefHost } from "./ref-transaction.ts";
+import { withFile, writeAll } from "../../files.ts";
 
 /** Removes a tree of empty directories. Returns false if it contains a file. @throws `io-error` */
 export function removeEmpty(path: string): boolean {
@@ -151,13 +152,10 @@ function appendReflogs(host: RefHost, update: RefUpdate, isHead: boolean): void 
     const line = `${
       update.old ?? formatOf(update.new).zero
     } ${update.new} ${host.identity()} ${reflogTime()}\tpush\n`;
-    const fd = openSync(path, "a", 0o666);
-    try {
+    withFile(path, "a", (fd) => {
       writeAll(fd, new TextEncoder().encode(line));
       share(fd, host.sharedMode);
-    } finally {
-      closeSync(fd);
-    }
+    });
   }
 }
 
