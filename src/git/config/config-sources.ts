@@ -1,11 +1,12 @@
 /** Finds and loads the configuration files of each level, and the files that they include. */
 import { Buffer } from "node:buffer";
-import { readFileSync, realpathSync } from "node:fs";
+import { readFileSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { type ConfigEntry, parseBoolean, parseConfig } from "./config-file.ts";
 import { gitPrefix, systemFiles } from "./installed-git.ts";
 import { compileWildmatch } from "../paths/wildmatch.ts";
+import { realPathOrNull } from "../files.ts";
 
 export type ConfigLevel = "system" | "global" | "local" | "worktree" | "command";
 
@@ -157,13 +158,7 @@ export function createLoader(
   };
 }
 
-function realOr(path: string): string {
-  try {
-    return realpathSync(path);
-  } catch {
-    return resolve(path);
-  }
-}
+const realOr = (path: string): string => realPathOrNull(path) ?? resolve(path);
 
 /** Returns the files of a level, lowest precedence first. */
 export function filesOf(level: ConfigLevel, sources: ConfigSources, env: Env): string[] {

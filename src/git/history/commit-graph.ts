@@ -7,11 +7,11 @@
  * instead. It is not used in shallow clones, because it does not reflect the shallow boundary.
  */
 import type { Buffer } from "node:buffer";
-import { readFileSync } from "node:fs";
 import { isOid, oidAt, oidBytes } from "../objects/oid.ts";
 import { FileVanished, type SliceFile, type SlicePool } from "../pack/pack-windows.ts";
 import type { ObjectFormat, Oid } from "../types.ts";
 import { SHA1 } from "../objects/object-format.ts";
+import { readText } from "../files.ts";
 
 /** The commit data that history walks need. */
 export interface CommitInfo {
@@ -81,14 +81,9 @@ export function openCommitGraph(
   format: ObjectFormat = SHA1,
 ): CommitGraph | null {
   const info = `${objectsDir}/info`;
-  let paths: string[];
-  try {
-    paths = readFileSync(`${info}/commit-graphs/commit-graph-chain`, "latin1").split("\n")
-      .filter(isOid)
-      .map((hash) => `${info}/commit-graphs/graph-${hash}.graph`);
-  } catch {
-    paths = [];
-  }
+  const chain = readText(`${info}/commit-graphs/commit-graph-chain`, "latin1") ?? "";
+  const paths = chain.split("\n").filter(isOid)
+    .map((hash) => `${info}/commit-graphs/graph-${hash}.graph`);
   // A single file takes precedence over a chain, as in git.
   for (const list of [[`${info}/commit-graph`], paths]) {
     if (list.length === 0) continue;

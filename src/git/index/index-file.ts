@@ -8,7 +8,6 @@
  * is atomic, so readers need no lock. As in git, it is not synced by default: an index damaged by a power
  * cut fails its checksum and can be rebuilt from the files.
  */
-import type { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { dirname, join, relative } from "node:path";
 import { AgentqError } from "../../errors.ts";
@@ -31,7 +30,7 @@ import type { ObjectFormat, ObjectReader } from "../types.ts";
 import { removeFile } from "../../platform/fs/remove-file.ts";
 import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
 import { SHA1 } from "../objects/object-format.ts";
-import { withFile, writeAll } from "../files.ts";
+import { readIfPresent, withFile, writeAll } from "../files.ts";
 
 export interface IndexFile extends IndexContent {
   /** The index file's mtime, used to detect racily clean entries. Null if there is no index. */
@@ -55,21 +54,13 @@ export function readIndex(path: string, objects: ObjectReader): IndexFile {
  */
 export function readSparseIndex(path: string, format: ObjectFormat = SHA1): IndexFile {
   // A split index marks the shared file's racy entries itself, so its mtime is valid for both files.
-  const shared = (checksum: string) => readOr(join(dirname(path), `sharedindex.${checksum}`));
+  const shared = (checksum: string) =>
+    readIfPresent(join(dirname(path), `sharedindex.${checksum}`));
   try {
     const { data, timestamp } = readWithTime(path);
     return { ...parseIndex(data, path, shared, format), timestamp };
   } catch (error) {
     if (errnoOf(error) === "ENOENT") return EMPTY;
-    throw ioError("read", path, error);
-  }
-}
-
-function readOr(path: string): Buffer | null {
-  try {
-    return fs.readFileSync(path);
-  } catch (error) {
-    if (errnoOf(error) === "ENOENT") return null;
     throw ioError("read", path, error);
   }
 }

@@ -31,6 +31,7 @@ import { removeFile } from "../../platform/fs/remove-file.ts";
 import { removeStaleRefLocks } from "../refs/stale-ref-locks.ts";
 import { updateRef } from "../refs/ref-update.ts";
 import { WHOLE_OID } from "../objects/object-format.ts";
+import { readText } from "../files.ts";
 
 /** A commit to move HEAD to, with the message and identity for the reflog. */
 export type Advance = NonNullable<Journal["advance"]>;
@@ -141,12 +142,8 @@ export function dropJournal(repository: Repository, journal: Journal): void {
 }
 
 function readJournal(gitDir: string): Journal | null {
-  let text: string;
-  try {
-    text = fs.readFileSync(join(gitDir, JOURNAL), "utf8");
-  } catch {
-    return null;
-  }
+  const text = readText(join(gitDir, JOURNAL));
+  if (text === null) return null;
   try {
     return journalSchema().parse(JSON.parse(text));
   } catch {

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { errnoOf, ioError, writingTo } from "../../platform/fs/durable.ts";
+import { ioError, writingTo } from "../../platform/fs/durable.ts";
 import { byteString } from "../../platform/fs/path-bytes.ts";
 import type { GitConfig } from "../config/config.ts";
 import { updateRef } from "../refs/ref-update.ts";
@@ -10,7 +10,7 @@ import type { Repository } from "../repository/repository.ts";
 import type { Oid } from "../types.ts";
 import { compileWildmatch } from "../paths/wildmatch.ts";
 import { OID_PATTERN } from "../objects/object-format.ts";
-import { writeAndSync } from "../files.ts";
+import { readIfPresent, writeAndSync } from "../files.ts";
 
 const ADOPTED = "agentq-adopted";
 const REGENERATING = "agentq-regenerating";
@@ -86,14 +86,8 @@ export function isRegenerating({ gitDir }: Repository, theirs: Oid): boolean {
   return readStateFile(gitDir, REGENERATING) === theirs;
 }
 
-function readStateFile(gitDir: string, name: string): string {
-  try {
-    return fs.readFileSync(join(gitDir, name), "utf8");
-  } catch (error) {
-    if (errnoOf(error) === "ENOENT") return "";
-    throw ioError("read", join(gitDir, name), error);
-  }
-}
+const readStateFile = (gitDir: string, name: string): string =>
+  readIfPresent(join(gitDir, name))?.toString() ?? "";
 
 /** Ends the merge in progress. MERGE_HEAD goes first, because the other files mean nothing without it. */
 export function clearMergeState(repository: Repository): void {

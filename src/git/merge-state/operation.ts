@@ -3,6 +3,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { spell } from "../../advice/spell.ts";
 import { readRefUncached, type RefDirectories } from "../refs/refs.ts";
+import { readText } from "../files.ts";
 
 /** The git command that is in progress. */
 export type Operation = "merge" | "rebase" | "am" | "cherry-pick" | "revert" | "bisect";
@@ -47,12 +48,7 @@ export function operationInProgress(
 }
 
 function sequencerCommand(path: string): "cherry-pick" | "revert" | null {
-  let todo: string;
-  try {
-    todo = fs.readFileSync(path, "utf8");
-  } catch {
-    return null;
-  }
+  const todo = readText(path) ?? "";
   if (/^\s*(?:pick|p)\s/.test(todo)) return "cherry-pick";
   return /^\s*revert\s/.test(todo) ? "revert" : null;
 }

@@ -1,7 +1,7 @@
 /** Finds alternate object directories, from `objects/info/alternates` (recursively) and the environment. */
-import { readFileSync, realpathSync } from "node:fs";
 import { resolve } from "node:path";
 import { pathFromBytes, unquoteC } from "../paths/quote.ts";
+import { readText, realPathOrNull } from "../files.ts";
 
 /** The nesting limit for alternates, the same as git's. */
 const MAX_DEPTH = 5;
@@ -26,29 +26,17 @@ export function readAlternates(
 ): string[] {
   const seen = new Set<string>();
   const found: string[] = [];
-  const real = (path: string) => {
-    try {
-      return realpathSync(path);
-    } catch {
-      return null;
-    }
-  };
-  const own = real(objectsDir);
+  const own = realPathOrNull(objectsDir);
   if (own) seen.add(own);
   const add = (path: string, depth: number) => {
-    const directory = real(path);
+    const directory = realPathOrNull(path);
     if (directory === null || seen.has(directory)) return;
     seen.add(directory);
     found.push(directory);
     if (depth < MAX_DEPTH) follow(directory, depth + 1);
   };
   const follow = (directory: string, depth: number) => {
-    let text: string;
-    try {
-      text = readFileSync(`${directory}/info/alternates`, "latin1");
-    } catch {
-      return;
-    }
+    const text = readText(`${directory}/info/alternates`, "latin1") ?? "";
     for (const path of parse(text, "\n")) add(resolve(directory, path), depth);
   };
   if (environment) { for (const path of parse(environment, ":")) add(resolve(path), 0); }

@@ -11,12 +11,10 @@ import {
   fstatSync,
   fsyncSync,
   openSync,
-  readdirSync,
   readFileSync,
   readSync,
   renameSync,
   statSync,
-  unlinkSync,
   utimesSync,
 } from "node:fs";
 import { dirname } from "node:path";
@@ -30,7 +28,7 @@ import { isLargeBlob, MAX_OBJECT, objectTooLarge } from "./object-size.ts";
 import type { StoredBlob } from "./stored-blob.ts";
 import type { ObjectType, Oid, RawObject } from "../types.ts";
 import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
-import { withFile, writeAll } from "../files.ts";
+import { discard, namesIn, withFile, writeAll } from "../files.ts";
 
 const HEADER = /^(commit|tree|blob|tag) (0|[1-9][0-9]*)$/;
 
@@ -177,15 +175,11 @@ export function freshenLoose(objectsDir: string, oid: Oid): boolean {
 
 /** Ids of loose objects that begin with `prefix` (at least two hex digits). */
 export function prefixedLoose(objectsDir: string, prefix: string): Oid[] {
-  try {
-    return readdirSync(`${objectsDir}/${prefix.slice(0, 2)}`)
-      .filter((name) =>
-        /^(?:[0-9a-f]{38}|[0-9a-f]{62})$/.test(name) && name.startsWith(prefix.slice(2))
-      )
-      .map((name) => prefix.slice(0, 2) + name);
-  } catch {
-    return [];
-  }
+  return namesIn(`${objectsDir}/${prefix.slice(0, 2)}`)
+    .filter((name) =>
+      /^(?:[0-9a-f]{38}|[0-9a-f]{62})$/.test(name) && name.startsWith(prefix.slice(2))
+    )
+    .map((name) => prefix.slice(0, 2) + name);
 }
 
 export function fsyncDirectory(path: string): void {
@@ -282,13 +276,8 @@ export function writeLoose(
   } finally {
     for (const { fd, temp } of pending) {
       if (fd >= 0) closeSync(fd);
-      if (temp !== "") {
-        try {
-          unlinkSync(temp);
-        } catch {
-          // `git gc` prunes leftover tmp_obj_ files.
-        }
-      }
+      // `git gc` prunes leftover tmp_obj_ files.
+      if (temp !== "") discard(temp);
     }
   }
 }

@@ -23,11 +23,11 @@ import {
   type ResolveOptions,
 } from "./pack-resolve.ts";
 import { corrupt, fileSource, packCutOff, type PackSource, WINDOW } from "./pack-source.ts";
-import { discard, installPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
+import { installPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
 import { entryHeader, entryTable, type PackedEntry, packHeader } from "./pack-write.ts";
 import type { ObjectFormat, Oid, RawObject } from "../types.ts";
 import { SHA1 } from "../objects/object-format.ts";
-import { writeAll } from "../files.ts";
+import { discard, writeAll } from "../files.ts";
 
 export interface IndexOptions extends StoreOptions, ResolveOptions {}
 

@@ -18,9 +18,9 @@ import type { FetchTarget, ObjectFormat, Oid } from "../types.ts";
 import { entryAt, TYPES } from "./pack-entry.ts";
 import { type LocatedEntry, locateEntries } from "./pack-layout.ts";
 import { fileSource, type PackSource } from "./pack-source.ts";
-import { discard, installPack, temporaryFile } from "./pack-store.ts";
+import { installPack, temporaryFile } from "./pack-store.ts";
 import { entryHeader, type PackedEntry, packHeader } from "./pack-write.ts";
-import { writeAll } from "../files.ts";
+import { discard, writeAll } from "../files.ts";
 
 const REF_DELTA = 7;
 /** An index is read whole, which pays only if it has at most this many bytes for each wanted object. */

@@ -21,7 +21,7 @@ import { sharedBits } from "../repository/shared-repository.ts";
 import type { ObjectFormat, ObjectReader } from "../types.ts";
 import { openTemporary, removeAbandoned } from "../../platform/fs/temporary.ts";
 import { formatOf, OBJECT_FORMATS } from "../objects/object-format.ts";
-import { writeAll } from "../files.ts";
+import { discard, writeAll } from "../files.ts";
 
 export interface StoreOptions {
   /** The permission bits that `core.sharedRepository` adds (0 for none). */
@@ -87,15 +87,6 @@ function notStored(packDirectory: string, cause: unknown): AgentqError {
       details: { ...error.details, pruned: true },
     },
   );
-}
-
-/** Removes a file that may be gone already. */
-export function discard(path: string): void {
-  try {
-    fs.unlinkSync(path);
-  } catch {
-    // The file is already gone, or `git gc` will prune it later.
-  }
 }
 
 /**

@@ -17,7 +17,7 @@
  * combined separately, into a new promisor pack.
  */
 import { Buffer } from "node:buffer";
-import { closeSync, fsyncSync, readdirSync, readFileSync, statSync } from "node:fs";
+import { closeSync, fsyncSync, readFileSync, statSync } from "node:fs";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { crc32 } from "../../platform/compress.ts";
 import { createHash } from "../../platform/hash.ts";
@@ -27,12 +27,12 @@ import { oidBytes } from "../objects/oid.ts";
 import { deltify } from "./pack-deltify.ts";
 import { withKeep } from "./pack-keep.ts";
 import { isOwnPack } from "./pack-name.ts";
-import { discard, installPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
+import { installPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
 import { type PackedEntry, packHeader } from "./pack-write.ts";
 import { backdatePack, removeStaleMultiPackIndex } from "./stale-multi-pack-index.ts";
 import { OID_PATTERN, SHA1 } from "../objects/object-format.ts";
 import type { ObjectFormat } from "../types.ts";
-import { writeAll } from "../files.ts";
+import { discard, namesIn, writeAll } from "../files.ts";
 
 const PACK_FILE = new RegExp(String.raw`^(pack-${OID_PATTERN})\.(.+)$`);
 
@@ -122,12 +122,7 @@ function isWorthCombining(sizes: readonly number[]): boolean {
 
 /** Returns the sizes of agentq's complete small packs by name (`pack-…`, without suffix), or null if none may be combined now. */
 function smallPacks(packDirectory: string, promisor: boolean): Map<string, number> | null {
-  let files: string[];
-  try {
-    files = readdirSync(packDirectory);
-  } catch {
-    return null;
-  }
+  const files = namesIn(packDirectory);
   if (files.length < 2 * SEVERAL) return null;
   const indexed = indexedPacks(packDirectory, files);
   if (indexed === null) return null;

@@ -5,7 +5,7 @@
 import fs from "node:fs";
 import { indexedPacks } from "./multi-pack-index.ts";
 import { isOwnPack } from "./pack-name.ts";
-import { discard } from "./pack-store.ts";
+import { discard, namesIn } from "../files.ts";
 
 /** Git compares the times of packs in whole seconds, and a file system's clock may lag a little. */
 const OLDER_BY_MS = 2000;
@@ -25,7 +25,7 @@ export function backdatePack(path: string): void {
 
 /** Removes a multi-pack-index that names a removed pack of agentq's. It is a cache, which `git repack` also drops. */
 export function removeStaleMultiPackIndex(packDirectory: string): void {
-  const files = filesIn(packDirectory);
+  const files = namesIn(packDirectory);
   const isRemoved = (name: string): boolean =>
     isOwnPack(name) && !fs.existsSync(`${packDirectory}/${name}.idx`);
   if (![...indexedPacks(packDirectory, files) ?? []].some(isRemoved)) return;
@@ -33,16 +33,8 @@ export function removeStaleMultiPackIndex(packDirectory: string): void {
   discard(`${packDirectory}/multi-pack-index`);
   discard(`${layers}/multi-pack-index-chain`);
   for (const directory of [packDirectory, layers]) {
-    for (const file of filesIn(directory)) {
+    for (const file of namesIn(directory)) {
       if (/^multi-pack-index-\w+\.(midx|bitmap|rev)$/.test(file)) discard(`${directory}/${file}`);
     }
-  }
-}
-
-function filesIn(directory: string): string[] {
-  try {
-    return fs.readdirSync(directory);
-  } catch {
-    return [];
   }
 }

@@ -6,9 +6,9 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
-import { errnoOf } from "../../platform/fs/durable.ts";
 import { isOid } from "../objects/oid.ts";
 import type { FetchedTips, FetchTarget, Oid } from "../types.ts";
+import { ifPossible, readText } from "../files.ts";
 
 const KEPT = 32;
 
@@ -16,7 +16,7 @@ export function fetchedList(objects: FetchTarget): FetchedTips {
   const path = join(objects.packDirectory, "..", "info", "agentq-fetched");
   /** Ref tips and other commits are stored on separate lines, so that many candidates cannot evict the tips. */
   function read(): Oid[][] {
-    const text = ifPossible(() => fs.readFileSync(path, "latin1")) ?? "";
+    const text = readText(path, "latin1") ?? "";
     return text.split("\n").map((line) => line.split(" ").filter(isOid));
   }
   const line = (oids: Oid[]) => `${[...new Set(oids)].slice(0, KEPT).join(" ")}\n`;
@@ -26,6 +26,7 @@ export function fetchedList(objects: FetchTarget): FetchedTips {
       if (commits.length === 0) return;
       const [tips = [], others = []] = read();
       const held = current.filter((oid) => objects.has(oid));
+      // Losing the list only makes a later fetch larger.
       ifPossible(() => {
         // Recreate the file, because it may belong to another user or be a hard link made by `git clone`.
         fs.rmSync(path, { force: true });
@@ -34,13 +35,4 @@ export function fetchedList(objects: FetchTarget): FetchedTips {
       });
     },
   };
-}
-
-/** Runs `work` and ignores file system errors. Losing the list only makes a later fetch larger. */
-function ifPossible<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch (error) {
-    if (errnoOf(error) === null) throw error;
-  }
 }

@@ -2,9 +2,10 @@
  * Finds a repository as git does, by searching upward from a directory. At each level it looks for a `.git` directory
  * or a `.git` file (linked worktree, submodule), and then tests whether the directory itself is a git directory.
  */
-import { lstatSync, readFileSync, realpathSync, type Stats, statSync } from "node:fs";
+import { lstatSync, realpathSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
+import { readText, realPathOrNull } from "../files.ts";
 
 /** The directories of a repository, before its configuration is read. */
 export interface Discovered {
@@ -17,14 +18,6 @@ export interface Discovered {
 }
 
 type Env = Readonly<Record<string, string | undefined>>;
-
-function text(path: string): string | null {
-  try {
-    return readFileSync(path, "utf8");
-  } catch {
-    return null;
-  }
-}
 
 /** Stats `path`, following links. Returns undefined if it does not exist, including when a parent is a file. */
 function statOf(path: string): Stats | undefined {
@@ -44,7 +37,7 @@ function isDirectory(path: string): boolean {
 /** The common directory that `commondir` names, or the git directory itself. */
 function commonDirOf(gitDir: string, env: Env): string {
   if (env.GIT_COMMON_DIR) return resolve(env.GIT_COMMON_DIR);
-  const common = text(join(gitDir, "commondir"))?.replace(/\r?\n+$/, "");
+  const common = readText(join(gitDir, "commondir"))?.replace(/\r?\n+$/, "");
   return common ? resolve(gitDir, common) : gitDir;
 }
 
@@ -64,7 +57,7 @@ const MAX_GIT_FILE = 1 << 20;
 /** Returns the path in a `.git` file. @throws `not-a-repository` if the file is malformed */
 function followGitFile(path: string): string {
   const large = (statOf(path)?.size ?? 0) > MAX_GIT_FILE;
-  const match = large ? null : /^gitdir: (.*?)[\r\n]*$/s.exec(text(path) ?? "");
+  const match = large ? null : /^gitdir: (.*?)[\r\n]*$/s.exec(readText(path) ?? "");
   if (!match?.[1]) {
     throw new AgentqError(
       "not-a-repository",
@@ -105,16 +98,8 @@ function hintForMissing(gitDir: string, env: Env): string {
 }
 
 function ceilings(env: Env): Set<string> {
-  const found = new Set<string>();
-  for (const path of (env.GIT_CEILING_DIRECTORIES ?? "").split(":")) {
-    if (!isAbsolute(path)) continue;
-    try {
-      found.add(realpathSync(path));
-    } catch {
-      found.add(path);
-    }
-  }
-  return found;
+  const paths = (env.GIT_CEILING_DIRECTORIES ?? "").split(":").filter(isAbsolute);
+  return new Set(paths.map((path) => realPathOrNull(path) ?? path));
 }
 
 /**
@@ -229,7 +214,7 @@ export function enterRepository(path: string): Entered {
 /** Finds the work tree of a git directory: the parent of `.git`, or the one in a linked worktree's `gitdir` file. */
 function parentOfGitDir(gitDir: string, commonDir: string): string | null {
   if (gitDir !== commonDir) {
-    const pointer = text(join(gitDir, "gitdir"))?.trim();
+    const pointer = readText(join(gitDir, "gitdir"))?.trim();
     return pointer ? dirname(resolve(gitDir, pointer)) : null;
   }
   return basename(gitDir) === ".git" ? dirname(gitDir) : null;

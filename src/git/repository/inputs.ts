@@ -3,11 +3,12 @@
  * run can check them for changes (`src/platform/fs/inputs.ts`). An unusual setup gives null, never an
  * incomplete list.
  */
-import { lstatSync, readdirSync, readFileSync, realpathSync, statSync } from "node:fs";
+import { lstatSync, readdirSync, realpathSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import type { Input } from "../../platform/fs/inputs.ts";
 import type { RefDirectories } from "../refs/refs.ts";
 import type { Repository } from "./repository.ts";
+import { ifPossible, readText } from "../files.ts";
 
 /** The most refs to track, which is more than a queue has. A longer listing is not cached. */
 const MAX_REFS = 32;
@@ -80,7 +81,7 @@ function list(
 ): boolean {
   const path = `${commonDir}/${directory}`;
   inputs.push(["names", path, prefix]);
-  for (const entry of entriesOf(path)) {
+  for (const entry of ifPossible(() => readdirSync(path, { withFileTypes: true })) ?? []) {
     if (!entry.name.startsWith(prefix)) continue;
     if (!entry.isDirectory()) refs.add(directory + entry.name);
     else if (!list(commonDir, `${directory}${entry.name}/`, "", inputs, refs)) return false;
@@ -89,19 +90,7 @@ function list(
   return true;
 }
 
-function entriesOf(path: string) {
-  try {
-    return readdirSync(path, { withFileTypes: true });
-  } catch {
-    return [];
-  }
-}
-
 /** Returns the target of a symbolic ref, or null if the ref is missing or not symbolic. */
 function symbolic(path: string): string | null {
-  try {
-    return /^ref:\s*(refs\/\S*)/.exec(readFileSync(path, "latin1"))?.[1] ?? null;
-  } catch {
-    return null;
-  }
+  return /^ref:\s*(refs\/\S*)/.exec(readText(path, "latin1") ?? "")?.[1] ?? null;
 }

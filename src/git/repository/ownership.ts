@@ -8,12 +8,13 @@
  * The check also applies to every repository that is pushed to, named or not, because its hooks would run
  * as this user. Reading from one runs nothing.
  */
-import { realpathSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
 import { expandHome } from "../config/config-sources.ts";
 import type { Repository } from "./repository.ts";
 import { sharedRepositoryMode } from "./shared-repository.ts";
 import { shellWord } from "../../advice/shell-word.ts";
+import { realPathOrNull } from "../files.ts";
 
 type Owned = Pick<Repository, "workTree" | "gitDir" | "commonDir" | "config">;
 type Env = Readonly<Record<string, string | undefined>>;
@@ -95,10 +96,4 @@ function isSafe(repository: Pick<Repository, "config">, path: string, env: Env):
   return safe;
 }
 
-function real(path: string): string {
-  try {
-    return realpathSync(path);
-  } catch {
-    return path;
-  }
-}
+const real = (path: string): string => realPathOrNull(path) ?? path;

@@ -1,5 +1,4 @@
 /** Opens a local repository. Its configuration and object store are loaded on first use. */
-import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { type GitConfig, openConfig } from "../config/config.ts";
@@ -18,6 +17,7 @@ import { refStorageAt } from "../refs/ref-storage.ts";
 import type { ObjectFormat, Oid } from "../types.ts";
 import { formatNamed, SHA1 } from "../objects/object-format.ts";
 import { isOid } from "../objects/oid.ts";
+import { readText } from "../files.ts";
 
 export interface Head {
   /** The branch HEAD names (`refs/heads/main`); null when HEAD is detached. */
@@ -258,12 +258,7 @@ export function readHead(
 
 /** The boundary commits of a shallow clone. @throws `repository-corrupt` */
 function readShallow(commonDir: string): ReadonlySet<Oid> {
-  let text: string;
-  try {
-    text = readFileSync(join(commonDir, "shallow"), "latin1");
-  } catch {
-    return new Set();
-  }
+  const text = readText(join(commonDir, "shallow"), "latin1") ?? "";
   const oids = text.split("\n").filter((line) => line !== "");
   if (!oids.every(isOid)) {
     throw new AgentqError("repository-corrupt", `${commonDir}/shallow is malformed.`, {

@@ -3,6 +3,7 @@ import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { readMark } from "../worktree/worktree-admin.ts";
 import type { Repository } from "./repository.ts";
+import { readText } from "../files.ts";
 
 /** The git directories of the existing worktrees, without those that agentq keeps for checks. */
 export function userWorktrees({ commonDir, config }: Repository): string[] {
@@ -13,11 +14,7 @@ export function userWorktrees({ commonDir, config }: Repository): string[] {
 }
 
 function hasDirectory(gitDir: string): boolean {
-  try {
-    const link = fs.readFileSync(join(gitDir, "gitdir"), "utf8").trim();
-    return fs.existsSync(dirname(resolve(gitDir, link)));
-  } catch {
-    // The worktree is being created or pruned.
-    return false;
-  }
+  // The file is missing while the worktree is being created or pruned.
+  const link = readText(join(gitDir, "gitdir"));
+  return link !== null && fs.existsSync(dirname(resolve(gitDir, link.trim())));
 }

@@ -2,18 +2,14 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { errnoOf, ioError, replaceFileDurable } from "../../platform/fs/durable.ts";
+import { ioError, replaceFileDurable } from "../../platform/fs/durable.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import type { WorkTree } from "./work-tree.ts";
+import { readIfPresent } from "../files.ts";
 
 /** @throws `io-error` */
 export function readPaths(file: string): Set<string> {
-  try {
-    return new Set(fs.readFileSync(file, "latin1").split("\0").slice(0, -1));
-  } catch (error) {
-    if (errnoOf(error) === "ENOENT") return new Set();
-    throw ioError("read", file, error);
-  }
+  return new Set(readIfPresent(file)?.toString("latin1").split("\0").slice(0, -1));
 }
 
 /** @throws `io-error` */

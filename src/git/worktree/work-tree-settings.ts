@@ -14,7 +14,7 @@ import type { Repository } from "../repository/repository.ts";
 import { isFileMode, isTreeMode, parseTree } from "../objects/tree.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import type { ObjectReader, Oid } from "../types.ts";
-import { withFile } from "../files.ts";
+import { readRegularFile, withFile } from "../files.ts";
 
 export interface WorkTreeSettings {
   /** core.fileMode: whether the executable bit on disk is trusted. */
@@ -86,9 +86,9 @@ function outsideAttributes(
 ): [info: Uint8Array | null, global: Uint8Array | null, system: Uint8Array | null] {
   const noSystem = /^(?:1|true|yes|on)$/i.test(env.GIT_ATTR_NOSYSTEM ?? "");
   return [
-    readOrNull(join(commonDir, "info", "attributes")),
+    readRegularFile(join(commonDir, "info", "attributes")),
     readUserFile(config, "core.attributesFile", "attributes", env),
-    noSystem ? null : readOrNull(systemFiles("gitattributes", env).at(-1)!),
+    noSystem ? null : readRegularFile(systemFiles("gitattributes", env).at(-1)!),
   ];
 }
 
@@ -117,7 +117,7 @@ export function repositoryIgnores(
   const { commonDir, config } = repository;
   return ignoreLookup({
     files,
-    info: readOrNull(join(commonDir, "info", "exclude")),
+    info: readRegularFile(join(commonDir, "info", "exclude")),
     global: readUserFile(config, "core.excludesFile", "ignore", env),
     ignoreCase: config.getBoolean("core.ignoreCase") ?? false,
   });
@@ -128,7 +128,7 @@ export function infoRules(
   { commonDir }: Repository,
   name: "attributes" | "exclude",
 ): Uint8Array | null {
-  const content = readOrNull(join(commonDir, "info", name));
+  const content = readRegularFile(join(commonDir, "info", name));
   return content && /^[^#\r\n]/m.test(Buffer.from(content).toString("latin1")) ? content : null;
 }
 
@@ -140,18 +140,9 @@ export function readUserFile(
   env: Readonly<Record<string, string | undefined>>,
 ): Uint8Array | null {
   const configured = config.getPath(key);
-  if (configured !== null) return configured === "" ? null : readOrNull(configured);
-  if (env.XDG_CONFIG_HOME) return readOrNull(join(env.XDG_CONFIG_HOME, "git", name));
-  return env.HOME ? readOrNull(join(env.HOME, ".config", "git", name)) : null;
-}
-
-function readOrNull(path: string): Uint8Array | null {
-  try {
-    // Reading a FIFO would block forever.
-    return fs.statSync(path, { throwIfNoEntry: false })?.isFile() ? fs.readFileSync(path) : null;
-  } catch {
-    return null;
-  }
+  if (configured !== null) return configured === "" ? null : readRegularFile(configured);
+  if (env.XDG_CONFIG_HOME) return readRegularFile(join(env.XDG_CONFIG_HOME, "git", name));
+  return env.HOME ? readRegularFile(join(env.HOME, ".config", "git", name)) : null;
 }
 
 /** Reads each directory's `.gitattributes` (or `name`) from a tree. Subtrees are read on demand. */

@@ -19,6 +19,7 @@ import { sharedBits, sharedRepositoryMode } from "../repository/shared-repositor
 import type { Oid } from "../types.ts";
 import { ownFileSettings } from "./work-tree-settings.ts";
 import { removeFile } from "../../platform/fs/remove-file.ts";
+import { readRegularFile } from "../files.ts";
 
 const Mark = z.object({
   v: z.literal(1),
@@ -311,11 +312,4 @@ function writeFile(path: string, content: string | Uint8Array): void {
   fs.renameSync(temp, path);
 }
 
-function readText(path: string): string | undefined {
-  try {
-    // A check may have left a FIFO, and reading that would block forever.
-    return fs.statSync(path).isFile() ? fs.readFileSync(path, "utf8") : undefined;
-  } catch {
-    return undefined;
-  }
-}
+const readText = (path: string): string | undefined => readRegularFile(path)?.toString();

@@ -7,46 +7,40 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { errnoOf } from "../../platform/fs/durable.ts";
 import { randomBytes } from "../../platform/hash.ts";
+import { ifPossible } from "../files.ts";
 
 /** A directory this far below the top is moved up, so that paths stay short enough on macOS too. */
 const DEEP_BYTES = 400;
 
 /**
  * Removes everything except `.git`. What cannot be removed keeps its name if possible, since it may be ignored.
+ * If it is in the way, the next checkout reports it.
  * @param mayRemove called before each path. Removal stops when it returns false.
  * @returns false if there was nothing to remove, or a link or mount has replaced the worktree
  */
 export function emptyWorktree(top: string, mayRemove = () => true): boolean {
-  const isOurs = attempt(() =>
+  const isOurs = ifPossible(() =>
     fs.lstatSync(top).isDirectory() && fs.lstatSync(join(top, ".git")).isFile()
   );
   if (!isOurs) return false;
   const directories = [top];
   let found = false;
   for (const directory of directories) {
-    for (const entry of attempt(() => fs.readdirSync(directory, { withFileTypes: true })) ?? []) {
+    for (
+      const entry of ifPossible(() => fs.readdirSync(directory, { withFileTypes: true })) ?? []
+    ) {
       const path = join(directory, entry.name);
       if (directory === top && entry.name === ".git") continue;
       if (!mayRemove()) return found;
       found = true;
-      attempt(() => {
+      ifPossible(() => {
         if (!entry.isDirectory()) fs.unlinkSync(path);
         else if (!removeIfEmpty(path)) directories.push(opened(top, path));
       });
     }
   }
-  for (const directory of directories.slice(1).reverse()) attempt(() => fs.rmdirSync(directory));
+  for (const directory of directories.slice(1).reverse()) ifPossible(() => fs.rmdirSync(directory));
   return found;
-}
-
-/** Ignores system errors. If a remaining file is in the way, the next checkout reports it. */
-function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch (error) {
-    if (errnoOf(error) === null) throw error;
-    return undefined;
-  }
 }
 
 /** Call this before removing the contents: a mount point fails with EBUSY, so mounted data is never deleted. */

@@ -40,6 +40,7 @@ import { conversionDigest } from "./work-tree-settings.ts";
 import { emptyWorktree } from "./worktree-empty.ts";
 import { keepIndex, restoreIndex } from "./worktree-index.ts";
 import { SILENCE_MS, takeWorktreeLock, watchSilence, type WorktreeLock } from "./worktree-lock.ts";
+import { namesIn } from "../files.ts";
 
 export interface WorktreeOptions extends CheckoutOptions {
   /** The maximum number of worktrees (default 8). */
@@ -259,14 +260,8 @@ function detachHead(gitDir: string, commit: Oid): void {
 
 /** Lists the pool's existing worktrees. */
 export function listWorktrees(repository: Repository, directory: string): string[] {
-  let ids: string[];
-  try {
-    ids = fs.readdirSync(join(repository.commonDir, "worktrees"));
-  } catch {
-    return [];
-  }
   const root = fs.existsSync(directory) ? fs.realpathSync(directory) : resolve(directory);
-  return ids.flatMap((id) => {
+  return namesIn(join(repository.commonDir, "worktrees")).flatMap((id) => {
     const gitDir = join(repository.commonDir, "worktrees", id);
     const link = join(gitDir, "gitdir");
     // A process that was killed while it created the worktree may have written only the mark.

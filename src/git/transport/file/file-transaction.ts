@@ -7,7 +7,6 @@ import {
   fsyncSync,
   openSync,
   readdirSync,
-  readFileSync,
   renameSync,
   rmdirSync,
 } from "node:fs";
@@ -15,7 +14,6 @@ import { dirname, join } from "node:path";
 import { AgentqError } from "../../../errors.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import { fsyncDirectory } from "../../objects/loose.ts";
-import { discard } from "../../pack/pack-store.ts";
 import { reflogTime } from "../../refs/reflog.ts";
 import { sharedBits } from "../../repository/shared-repository.ts";
 import { makeSharedDirectory } from "./shared-directory.ts";
@@ -23,7 +21,7 @@ import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { formatOf } from "../../objects/object-format.ts";
 import type { RefUpdate } from "../../types.ts";
 import type { PreparedRefs, RefHost } from "./ref-transaction.ts";
-import { withFile, writeAll } from "../../files.ts";
+import { discard, readText, withFile, writeAll } from "../../files.ts";
 
 /** Removes a tree of empty directories. Returns false if it contains a file. @throws `io-error` */
 export function removeEmpty(path: string): boolean {
@@ -164,9 +162,5 @@ function share(fd: number, sharedMode: number): void {
 }
 
 function headTarget(commonDir: string): string | null {
-  try {
-    return /^ref:\s*(\S+)/.exec(readFileSync(join(commonDir, "HEAD"), "latin1"))?.[1] ?? null;
-  } catch {
-    return null;
-  }
+  return /^ref:\s*(\S+)/.exec(readText(join(commonDir, "HEAD"), "latin1") ?? "")?.[1] ?? null;
 }

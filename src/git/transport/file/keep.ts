@@ -4,8 +4,8 @@
  */
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { isAgentqError } from "../../../errors.ts";
-import { discard } from "../../pack/pack-store.ts";
 import { ownerLiveness, readLock } from "./ref-lock.ts";
+import { discard } from "../../files.ts";
 
 /** Removes the `.keep` file. */
 export function releasePack(packPath: string): void {

@@ -1,5 +1,5 @@
 /** The checks that git's receive-pack makes before any hook runs: `receive.*` settings and checked-out branches. */
-import { existsSync, readdirSync, readFileSync } from "node:fs";
+import { existsSync } from "node:fs";
 import { isAgentqError } from "../../../errors.ts";
 import { parseCommitLinks } from "../../objects/commit.ts";
 import type { GitConfig } from "../../config/config.ts";
@@ -11,6 +11,7 @@ import type { ObjectReader, Oid, RefUpdate } from "../../types.ts";
 import { hiddenRefs } from "./hidden-refs.ts";
 import { checkReceiveSettings, denyCurrentBranch, maxInputSize } from "./receive-settings.ts";
 import { resolveRef } from "./ref-transaction.ts";
+import { namesIn, readText } from "../../files.ts";
 
 export interface Refusal {
   readonly ref: string;
@@ -113,13 +114,8 @@ function checkedOutBranches(origin: Place, config: GitConfig): Map<string, strin
       if (!isAgentqError(error, "repository-corrupt")) throw error;
     }
   };
-  let names: string[] = [];
-  try {
-    names = readdirSync(`${origin.commonDir}/worktrees`);
-  } catch {
-    // The origin has no linked worktrees.
-  }
-  for (const name of names) note(`${origin.commonDir}/worktrees/${name}`);
+  const linked = `${origin.commonDir}/worktrees`;
+  for (const name of namesIn(linked)) note(`${linked}/${name}`);
   // As in git, a git directory has a work tree if its settings say so. A linked worktree does not imply that
   // its main repository has one.
   const main = origin.gitDir === origin.commonDir && !origin.bare;
@@ -129,13 +125,7 @@ function checkedOutBranches(origin: Place, config: GitConfig): Map<string, strin
 
 /** The branches that a rebase or bisection in a detached work tree returns to. Git treats them as checked out. */
 function returnBranches(gitDir: string): string[] {
-  const line = (name: string) => {
-    try {
-      return readFileSync(`${gitDir}/${name}`, "utf8").replace(/\n[^]*$/, "");
-    } catch {
-      return null;
-    }
-  };
+  const line = (name: string) => readText(`${gitDir}/${name}`)?.replace(/\n[^]*$/, "") ?? null;
   const applies = existsSync(`${gitDir}/rebase-apply`);
   const rebased = !applies
     ? line("rebase-merge/head-name")

@@ -2,21 +2,13 @@
  * Reads and writes the files of `git credential-store`, one URL with user and password on each line, so that
  * they work without git installed.
  */
-import {
-  closeSync,
-  lstatSync,
-  openSync,
-  readFileSync,
-  realpathSync,
-  renameSync,
-  unlinkSync,
-  writeFileSync,
-} from "node:fs";
+import { closeSync, lstatSync, openSync, realpathSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { expandHome } from "../../config/config-sources.ts";
 import { type ProgramContext, shellWords } from "./credential-programs.ts";
 import type { Credential } from "./authorization.ts";
 import { bytesOfText, decode, textOfBytes } from "./credential-bytes.ts";
+import { discard, readBytes } from "../../files.ts";
 
 /** The lookup key: a server, and optionally a path and a user. */
 export interface CredentialPlace {
@@ -129,11 +121,8 @@ function same(line: string, place: CredentialPlace): boolean {
 }
 
 function lines(file: string): string[] | null {
-  try {
-    return textOfBytes(readFileSync(file)).split("\n").filter((line) => line !== "");
-  } catch {
-    return null;
-  }
+  const bytes = readBytes(file);
+  return bytes && textOfBytes(bytes).split("\n").filter((line) => line !== "");
 }
 
 /** Edits a file under git's lock. A file that another process is writing is skipped. */
@@ -155,10 +144,6 @@ function change(file: string, edit: (old: string[]) => string[]): void {
     }
     renameSync(lock, file);
   } catch {
-    try {
-      unlinkSync(lock);
-    } catch {
-      // The lock file is already gone.
-    }
+    discard(lock);
   }
 }

@@ -1,8 +1,8 @@
 /** Reads ~/.netrc, or the file that NETRC names, as curl does for git. */
-import { readFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import { textOfBytes } from "./credential-bytes.ts";
 import type { Credential } from "./authorization.ts";
+import { readBytes } from "../../files.ts";
 
 /** The credential for `host`, or null. If `user` is not empty, entries for other users are skipped. */
 export function netrcCredential(
@@ -13,11 +13,8 @@ export function netrcCredential(
 ): Credential | null {
   const path = env.NETRC ?? (env.HOME ? join(env.HOME, ".netrc") : null);
   if (path === null) return null;
-  try {
-    return parseNetrc(textOfBytes(readFileSync(resolve(base, path))), host, user);
-  } catch {
-    return null;
-  }
+  const bytes = readBytes(resolve(base, path));
+  return bytes && parseNetrc(textOfBytes(bytes), host, user);
 }
 
 /** Finds the credential for `host` in netrc text. If `user` is not empty, entries for other users are skipped. */

@@ -3,8 +3,8 @@
  * `IdentitiesOnly` excludes the rest. An agent that hangs times out.
  */
 import { Buffer } from "node:buffer";
-import { readFileSync } from "node:fs";
 import { fromPkcs8 } from "./pkcs8.ts";
+import { readBytes } from "../../files.ts";
 
 interface PublicKey {
   getPublicSSH(): Buffer;
@@ -74,12 +74,8 @@ export function chosenAgent(ssh2: Ssh2Agents, socket: string, options: ChosenAge
 }
 
 function publicKey(ssh2: Ssh2Agents, file: string): Buffer | null {
-  let data: Buffer;
-  try {
-    data = readFileSync(file);
-  } catch {
-    return null;
-  }
+  const data = readBytes(file);
+  if (data === null) return null;
   const parsed = ssh2.utils.parseKey(fromPkcs8(data));
   return parsed instanceof Error ? publicOfEncrypted(data) : publicBytes(ssh2, parsed);
 }

@@ -3,10 +3,10 @@
  *
  *   ~/.ssh/config ─▶ /etc/ssh/ssh_config     Host and Match blocks, Include; an option's first value wins
  */
-import { readdirSync, readFileSync } from "node:fs";
 import { dirname, isAbsolute, join } from "node:path";
 import { AgentqError } from "../../../errors.ts";
 import { matchesPattern } from "./known-hosts.ts";
+import { namesIn, readText } from "../../files.ts";
 
 /** The host and user to look up, as the URL names them. */
 export interface Asked {
@@ -59,12 +59,8 @@ function readInto(
   outer: boolean,
   depth: number,
 ): void {
-  let text: string;
-  try {
-    text = readFileSync(file, "utf8");
-  } catch {
-    return;
-  }
+  const text = readText(file);
+  if (text === null) return;
   if (depth > MAX_DEPTH) throw invalid(file, 0, "it includes itself");
   let active = outer;
   for (const [i, line] of text.split(/\r?\n/).entries()) {
@@ -186,13 +182,9 @@ function expanded(value: string, directory: string): string[] {
     if (part === "") continue;
     found = found.flatMap((base) => {
       if (!/[*?]/.test(part)) return [`${base}/${part}`];
-      try {
-        return readdirSync(base === "" ? "/" : base).sort()
-          .filter((name) => matchesPattern(part, name) && (part[0] === "." || name[0] !== "."))
-          .map((name) => `${base}/${name}`);
-      } catch {
-        return [];
-      }
+      return namesIn(base === "" ? "/" : base).sort()
+        .filter((name) => matchesPattern(part, name) && (part[0] === "." || name[0] !== "."))
+        .map((name) => `${base}/${name}`);
     });
   }
   return found;

@@ -4,8 +4,8 @@
  *   [@revoked|@cert-authority] names type base64 …      names: a,b,*.c,!d,[host]:port or |1|salt|hash
  */
 import { Buffer } from "node:buffer";
-import { readFileSync } from "node:fs";
 import { nodeCrypto } from "../../../platform/builtins.ts";
+import { readText } from "../../files.ts";
 
 export interface HostKey {
   readonly type: string;
@@ -34,13 +34,7 @@ export function knownHostKeys(text: string, name: string): HostKey[] {
 
 /** The keys for a host from all of `files`. Unreadable files are skipped. */
 export function readKnownHosts(files: readonly string[], name: string): HostKey[] {
-  return files.flatMap((file) => {
-    try {
-      return knownHostKeys(readFileSync(file, "utf8"), name);
-    } catch {
-      return [];
-    }
-  });
+  return files.flatMap((file) => knownHostKeys(readText(file) ?? "", name));
 }
 
 export type Verdict = "known" | "unknown" | "changed" | "revoked";
