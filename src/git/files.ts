@@ -1,6 +1,7 @@
 /** The plain file operations that the readers and writers of a repository share. */
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
+import { AgentqError } from "../errors.ts";
 import { errnoOf, ioError } from "../platform/fs/durable.ts";
 
 /** Runs `work` with an open file, and closes it. A new file gets the default permissions. */
@@ -106,4 +107,21 @@ export function discard(path: string): void {
   } catch {
     // The file is already gone, or `git gc` will prune it later.
   }
+}
+
+export const codeOf = (cause: unknown): string | undefined => (cause as { code?: string }).code;
+
+/** Whether a path does not exist, perhaps because one of its parents is a file. */
+export const isMissing = (cause: unknown): boolean =>
+  codeOf(cause) === "ENOENT" || codeOf(cause) === "ENOTDIR";
+
+/** The `io-error` "Cannot ACTION (CODE)." One of our own errors is returned as it is. */
+export function cannot(
+  action: string,
+  cause: unknown,
+  details?: Record<string, unknown>,
+): AgentqError {
+  if (cause instanceof AgentqError) return cause;
+  const message = `Cannot ${action} (${codeOf(cause) || cause}).`;
+  return new AgentqError("io-error", message, { cause, details });
 }

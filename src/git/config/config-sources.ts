@@ -6,7 +6,7 @@ import { AgentqError } from "../../errors.ts";
 import { type ConfigEntry, parseBoolean, parseConfig } from "./config-file.ts";
 import { gitPrefix, systemFiles } from "./installed-git.ts";
 import { compileWildmatch } from "../paths/wildmatch.ts";
-import { realPathOrNull } from "../files.ts";
+import { cannot, codeOf, realPathOrNull } from "../files.ts";
 
 export type ConfigLevel = "system" | "global" | "local" | "worktree" | "command";
 
@@ -36,12 +36,8 @@ export function readConfigFile(path: string): string | null {
   try {
     return readFileSync(path, "utf8");
   } catch (cause) {
-    const code = (cause as { code?: string }).code ?? "";
-    if (["ENOENT", "ENOTDIR", "EACCES", "EPERM"].includes(code)) return null;
-    throw new AgentqError("io-error", `Cannot read ${path} (${code || cause}).`, {
-      cause,
-      details: { path },
-    });
+    if (["ENOENT", "ENOTDIR", "EACCES", "EPERM"].includes(codeOf(cause) ?? "")) return null;
+    throw cannot(`read ${path}`, cause, { path });
   }
 }
 

@@ -28,7 +28,7 @@ import { isLargeBlob, MAX_OBJECT, objectTooLarge } from "./object-size.ts";
 import type { StoredBlob } from "./stored-blob.ts";
 import type { ObjectType, Oid, RawObject } from "../types.ts";
 import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
-import { discard, namesIn, withFile, writeAll } from "../files.ts";
+import { cannot, codeOf, discard, isMissing, namesIn, withFile, writeAll } from "../files.ts";
 
 const HEADER = /^(commit|tree|blob|tag) (0|[1-9][0-9]*)$/;
 
@@ -49,16 +49,8 @@ function corrupt(oid: Oid, path: string, what: string, cause?: unknown): AgentqE
   });
 }
 
-function ioError(path: string, cause: unknown): AgentqError {
-  const code = (cause as { code?: string }).code;
-  return new AgentqError("io-error", `Cannot use ${path} (${code ?? cause}).`, {
-    cause,
-    details: { path, errno: code },
-  });
-}
-
-const isMissing = (cause: unknown) =>
-  ["ENOENT", "ENOTDIR"].includes((cause as { code?: string }).code ?? "");
+const ioError = (path: string, cause: unknown): AgentqError =>
+  cannot(`use ${path}`, cause, { path, errno: codeOf(cause) });
 
 function parseHeader(data: Buffer, oid: Oid, path: string) {
   const nul = data.subarray(0, MAX_HEADER_BYTES).indexOf(0);
@@ -104,7 +96,7 @@ export function readOrLocateLoose(
     }
   } catch (cause) {
     if (isMissing(cause)) return null;
-    throw cause instanceof AgentqError ? cause : ioError(path, cause);
+    throw ioError(path, cause);
   }
   let data = inflateWholeQuickly(file);
   if (data === null) {
@@ -272,7 +264,7 @@ export function writeLoose(
     }
     for (const directory of directories) fsyncUnlessPacked(directory);
   } catch (cause) {
-    throw cause instanceof AgentqError ? cause : ioError(objectsDir, cause);
+    throw ioError(objectsDir, cause);
   } finally {
     for (const { fd, temp } of pending) {
       if (fd >= 0) closeSync(fd);

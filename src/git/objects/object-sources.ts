@@ -14,6 +14,7 @@ import { openPack, type Pack } from "../pack/pack.ts";
 import { FileVanished, type SlicePool } from "../pack/pack-windows.ts";
 import type { ObjectFormat, Oid } from "../types.ts";
 import { SHA1 } from "./object-format.ts";
+import { cannot, codeOf } from "../files.ts";
 
 /** With more packs than this, the loose file is checked first, because one lookup is cheaper than many. */
 const FEW_PACKS = 8;
@@ -87,12 +88,7 @@ export function openObjectSources(
     try {
       names = readdirSync(directory);
     } catch (cause) {
-      const { code } = cause as { code?: string };
-      if (code !== "ENOENT") {
-        throw new AgentqError("io-error", `Cannot list ${directory} (${code ?? cause}).`, {
-          cause,
-        });
-      }
+      if (codeOf(cause) !== "ENOENT") throw cannot(`list ${directory}`, cause);
     }
     const known = new Map((source.packs ?? []).map((pack) => [pack.path, pack]));
     const all = new Set(names);

@@ -21,7 +21,7 @@ import { sharedBits } from "../repository/shared-repository.ts";
 import type { ObjectFormat, ObjectReader } from "../types.ts";
 import { openTemporary, removeAbandoned } from "../../platform/fs/temporary.ts";
 import { formatOf, OBJECT_FORMATS } from "../objects/object-format.ts";
-import { discard, writeAll } from "../files.ts";
+import { cannot, codeOf, discard, writeAll } from "../files.ts";
 
 export interface StoreOptions {
   /** The permission bits that `core.sharedRepository` adds (0 for none). */
@@ -59,12 +59,9 @@ export function temporaryFile(
     try {
       return openTemporary(packDirectory, `tmp_${kind}_`, 0o444);
     } catch (cause) {
-      const code = (cause as { code?: string }).code;
-      if (code !== "ENOENT" || attempt > 0) {
-        throw new AgentqError("io-error", `Cannot write to ${packDirectory} (${code || cause}).`, {
-          cause,
-          details: { path: packDirectory, errno: code },
-        });
+      const errno = codeOf(cause);
+      if (errno !== "ENOENT" || attempt > 0) {
+        throw cannot(`write to ${packDirectory}`, cause, { path: packDirectory, errno });
       }
       // Never create the objects directory itself: if it is missing, the repository has been deleted.
       makeBelow(dirname(packDirectory), packDirectory);

@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { closeSync, fstatSync, openSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
 import { createBoundedCache } from "../objects/bounded-cache.ts";
-import { readAt } from "../files.ts";
+import { cannot, codeOf, readAt } from "../files.ts";
 
 /** The largest slice that is cached, in bytes. */
 const KEEP = 256 * 1024;
@@ -58,12 +58,9 @@ export function createSlicePool(budget: number, maxOpen = 128): SlicePool {
     try {
       fd = openSync(path, "r");
     } catch (cause) {
-      const code = (cause as { code?: string }).code;
+      const code = codeOf(cause);
       if (code === "ENOENT" || code === "ESTALE") throw new FileVanished(path);
-      throw new AgentqError("io-error", `Cannot open ${path} (${code || cause}).`, {
-        cause,
-        details: { path },
-      });
+      throw cannot(`open ${path}`, cause, { path });
     }
     const opened = { fd, size: fstatSync(fd).size };
     for (const [oldest, { fd: old }] of descriptors) {
@@ -80,15 +77,9 @@ export function createSlicePool(budget: number, maxOpen = 128): SlicePool {
     try {
       return readAt(fd, offset, length);
     } catch (cause) {
-      const code = (cause as { code?: string }).code;
-      if (code === "ESTALE") {
-        forget(path);
-        throw new FileVanished(path);
-      }
-      throw new AgentqError("io-error", `Cannot read ${path} (${code || cause}).`, {
-        cause,
-        details: { path },
-      });
+      if (codeOf(cause) !== "ESTALE") throw cannot(`read ${path}`, cause, { path });
+      forget(path);
+      throw new FileVanished(path);
     }
   }
 

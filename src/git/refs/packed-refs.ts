@@ -9,7 +9,7 @@ import { AgentqError } from "../../errors.ts";
 import type { Oid } from "../types.ts";
 import { OID_PATTERN } from "../objects/object-format.ts";
 import { isOid } from "../objects/oid.ts";
-import { readAt } from "../files.ts";
+import { cannot, isMissing, readAt } from "../files.ts";
 
 const REF_LINE = new RegExp(`^${OID_PATTERN} .`);
 
@@ -178,12 +178,8 @@ export function withPackedRefs<T>(commonDir: string, work: (refs: PackedRefs) =>
   try {
     fd = openSync(path, "r");
   } catch (cause) {
-    const code = (cause as { code?: string }).code;
-    if (code === "ENOENT" || code === "ENOTDIR") return work(NONE);
-    throw new AgentqError("io-error", `Cannot open ${path} (${code || cause}).`, {
-      cause,
-      details: { path },
-    });
+    if (isMissing(cause)) return work(NONE);
+    throw cannot(`open ${path}`, cause, { path });
   }
   try {
     const { size } = fstatSync(fd);

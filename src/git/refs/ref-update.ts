@@ -36,7 +36,7 @@ import { forgetStack, TABLES_LIST } from "./reftable/stack.ts";
 import { changeStack, peeledTag, type StackChange, stackSettings } from "./reftable/write.ts";
 import type { ObjectReader, Oid } from "../types.ts";
 import { formatOf, OID_PATTERN } from "../objects/object-format.ts";
-import { writeAndSync } from "../files.ts";
+import { cannot, codeOf, isMissing, writeAndSync } from "../files.ts";
 
 export interface RefHome extends RefDirectories {
   readonly bare: boolean;
@@ -202,16 +202,7 @@ export function withLock(
   try {
     work();
   } catch (cause) {
-    if (cause instanceof AgentqError) throw cause;
-    const code = (cause as { code?: string }).code;
-    throw new AgentqError(
-      "io-error",
-      `Cannot change ${name} in ${dirname(path)} (${code ?? cause}).`,
-      {
-        cause,
-        details: { ref: name, errno: code },
-      },
-    );
+    throw cannot(`change ${name} in ${dirname(path)}`, cause, { ref: name, errno: codeOf(cause) });
   } finally {
     lock.release();
   }
@@ -298,7 +289,7 @@ function remove(home: RefDirectories, name: string): void {
     unlinkSync(path);
     fsyncDirectory(dirname(path));
   } catch (cause) {
-    if (!["ENOENT", "ENOTDIR"].includes((cause as { code?: string }).code ?? "")) throw cause;
+    if (!isMissing(cause)) throw cause;
   }
   const log = reflogPath(home, name);
   if (existsSync(log)) unlinkSync(log);

@@ -9,6 +9,7 @@ import { checkRefName, isPerWorktreeRef, isPseudoRef, isRefName } from "./ref-na
 import { isInTable, listTableRefs, readTableRef, stackOf } from "./reftable/read.ts";
 import type { Oid } from "../types.ts";
 import { OID_PATTERN } from "../objects/object-format.ts";
+import { cannot, codeOf, isMissing } from "../files.ts";
 
 const DIRECT_REF = new RegExp(String.raw`^(${OID_PATTERN})(?:\s|$)`, "i");
 
@@ -59,15 +60,11 @@ function readLooseRef(dirs: RefDirectories, name: string): RefValue | null {
   try {
     text = readFileSync(path, "utf8");
   } catch (cause) {
-    const code = (cause as { code?: string }).code ?? "";
     // EISDIR occurs when reading `refs/heads/a` while `refs/heads/a/b` exists.
-    if (["ENOENT", "ENOTDIR", "EISDIR"].includes(code)) {
+    if (isMissing(cause) || codeOf(cause) === "EISDIR") {
       return name === "HEAD" ? linkedHead(path) : null;
     }
-    throw new AgentqError("io-error", `Cannot read the ref ${name} (${code || cause}).`, {
-      cause,
-      details: { ref: name, path },
-    });
+    throw cannot(`read the ref ${name}`, cause, { ref: name, path });
   }
   const symbolic = /^ref:[ \t\n]*(.*?)\s*$/s.exec(text);
   if (symbolic) {
@@ -147,12 +144,8 @@ function* looseNames(dirs: RefDirectories, directory: string, prefix: string): G
   try {
     entries = readdirSync(base, { withFileTypes: true });
   } catch (cause) {
-    const code = (cause as { code?: string }).code ?? "";
-    if (["ENOENT", "ENOTDIR"].includes(code)) return;
-    throw new AgentqError("io-error", `Cannot list ${base} (${code || cause}).`, {
-      cause,
-      details: { path: base },
-    });
+    if (isMissing(cause)) return;
+    throw cannot(`list ${base}`, cause, { path: base });
   }
   for (const entry of entries) {
     const name = directory + entry.name;

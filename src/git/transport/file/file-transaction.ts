@@ -11,7 +11,6 @@ import {
   rmdirSync,
 } from "node:fs";
 import { dirname, join } from "node:path";
-import { AgentqError } from "../../../errors.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import { fsyncDirectory } from "../../objects/loose.ts";
 import { reflogTime } from "../../refs/reflog.ts";
@@ -21,7 +20,7 @@ import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { formatOf } from "../../objects/object-format.ts";
 import type { RefUpdate } from "../../types.ts";
 import type { PreparedRefs, RefHost } from "./ref-transaction.ts";
-import { discard, readText, withFile, writeAll } from "../../files.ts";
+import { cannot, discard, readText, withFile, writeAll } from "../../files.ts";
 
 /** Removes a tree of empty directories. Returns false if it contains a file. @throws `io-error` */
 export function removeEmpty(path: string): boolean {
@@ -35,7 +34,7 @@ export function removeEmpty(path: string): boolean {
     const errno = errnoOf(cause);
     if (errno === "ENOENT" || errno === "ENOTDIR") return true;
     if (errno === "ENOTEMPTY" || errno === "EEXIST") return false;
-    throw cause instanceof AgentqError ? cause : ioError("remove", path, cause);
+    throw ioError("remove", path, cause);
   }
 }
 
@@ -72,13 +71,6 @@ export function preparedFiles(
     if (staged) values.slice(moved).forEach(discard);
     release();
   };
-  const failed = (cause: unknown) => {
-    if (cause instanceof AgentqError) return cause;
-    const code = (cause as { code?: string }).code;
-    return new AgentqError("io-error", `Cannot write refs in ${commonDir} (${code ?? cause}).`, {
-      cause,
-    });
-  };
   const stage = () => {
     staged = true;
     targets.forEach(({ new: oid }, i) => {
@@ -114,7 +106,7 @@ export function preparedFiles(
         return null;
       } catch (cause) {
         if (moved > 0) return { moved, cause };
-        throw failed(cause);
+        throw cannot(`write refs in ${commonDir}`, cause);
       } finally {
         end();
       }

@@ -4,10 +4,11 @@
  * they are discarded, and `git gc` prunes what a killed process leaves.
  */
 import { mkdirSync, readdirSync, renameSync, rmSync } from "node:fs";
-import { AgentqError } from "../../../errors.ts";
+import type { AgentqError } from "../../../errors.ts";
 import { randomBytes } from "../../../platform/hash.ts";
 import { fsyncDirectory } from "../../objects/loose.ts";
 import { makeBelow } from "../../../platform/fs/make-below.ts";
+import { cannot, codeOf } from "../../files.ts";
 
 export interface Quarantine {
   readonly packDirectory: string;
@@ -74,10 +75,5 @@ function quoted(path: string): string {
     : path;
 }
 
-function ioError(path: string, cause: unknown): AgentqError {
-  const code = (cause as { code?: string }).code;
-  return new AgentqError("io-error", `Cannot write to ${path} (${code ?? cause}).`, {
-    cause,
-    details: { path, errno: code },
-  });
-}
+const ioError = (path: string, cause: unknown): AgentqError =>
+  cannot(`write to ${path}`, cause, { path, errno: codeOf(cause) });
