@@ -3,7 +3,6 @@
  * the same objects as `git unpack-objects --strict`, or as `index-pack --strict` for a push of at least
  * `receive.unpackLimit` objects.
  */
-import { isAgentqError } from "../../errors.ts";
 import type { GitConfig } from "../config/config.ts";
 import type { Enumerated } from "../history/enumerate.ts";
 import { asBuffer } from "../objects/oid.ts";
@@ -15,6 +14,7 @@ import { type FsckSettings, readFsckSettings } from "./settings.ts";
 import { checkGitattributes, checkGitmodules } from "./special-files.ts";
 import { checkTree, rawEntries, type SpecialFiles } from "./tree.ts";
 import { formatOf, OID_PATTERN } from "../objects/object-format.ts";
+import { nullOn } from "../null-on.ts";
 
 export interface Received {
   /** The origin's configuration. */
@@ -170,11 +170,5 @@ function checkEntries(
 const isOther = (mode: number) =>
   isGitlinkMode(mode) || ![0o040000, 0o100000, 0o120000].includes(mode & 0o170000);
 
-function typeOf(objects: ObjectReader, oid: Oid): ObjectType | null {
-  try {
-    return objects.stat(oid).type;
-  } catch (error) {
-    if (isAgentqError(error, "object-missing")) return null;
-    throw error;
-  }
-}
+const typeOf = (objects: ObjectReader, oid: Oid): ObjectType | null =>
+  nullOn("object-missing", () => objects.stat(oid).type);

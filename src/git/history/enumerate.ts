@@ -8,7 +8,7 @@
  *
  * Each tree is compared with the same path in the parents, so an unchanged directory is neither read nor sent.
  */
-import { AgentqError, isAgentqError } from "../../errors.ts";
+import { AgentqError } from "../../errors.ts";
 import { parseCommitLinks } from "../objects/commit.ts";
 import { commitQueue } from "./commit-queue.ts";
 import { asBuffer } from "../objects/oid.ts";
@@ -16,6 +16,7 @@ import { isGitlinkMode, isTreeMode } from "../objects/tree.ts";
 import { EMPTY_LISTING, listTree, newEntries, type TreeListing } from "../objects/tree-listing.ts";
 import type { ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
 import { isEmptyTree, OID_PATTERN } from "../objects/object-format.ts";
+import { nullOn } from "../null-on.ts";
 
 const TAG_TARGET = new RegExp(`^object (${OID_PATTERN})\n`);
 
@@ -76,13 +77,8 @@ export function newCommits(
       if (boundary && !known.boundary) paint(known);
       return;
     }
-    let content: RawObject;
-    try {
-      content = objects.read(oid);
-    } catch (error) {
-      if (optional && isAgentqError(error, "object-missing")) return;
-      throw error;
-    }
+    const content = optional ? readOrNull(objects, oid) : objects.read(oid);
+    if (content === null) return;
     if (content.type === "tag") {
       if (!boundary) tags.push(oid);
       add(tagTarget(content.data, oid), boundary, optional);
@@ -222,14 +218,8 @@ function readTree(objects: ObjectReader, oid: Oid, optional: boolean): TreeListi
   return listTree(content.data, oid);
 }
 
-function readOrNull(objects: ObjectReader, oid: Oid): RawObject | null {
-  try {
-    return objects.read(oid);
-  } catch (error) {
-    if (isAgentqError(error, "object-missing")) return null;
-    throw error;
-  }
-}
+const readOrNull = (objects: ObjectReader, oid: Oid): RawObject | null =>
+  nullOn("object-missing", () => objects.read(oid));
 
 function tagTarget(data: Uint8Array, oid: Oid): Oid {
   const target = TAG_TARGET.exec(asBuffer(data).toString("latin1"))?.[1];

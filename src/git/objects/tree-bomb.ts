@@ -2,11 +2,11 @@
  * Detects tree bombs. A dozen trees that each refer to the next ten times contain billions of paths, too
  * many to list or check out. Paths are therefore counted first, visiting each pair of trees once.
  */
-import { isAgentqError } from "../../errors.ts";
 import { isEmptyTree } from "./object-format.ts";
 import { isTreeMode } from "./tree.ts";
 import { EMPTY_LISTING, listTree, type TreeListing, unsharedEntries } from "./tree-listing.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { nullOn } from "../null-on.ts";
 
 /** The maximum number of paths that a candidate may add through repeated references to the same trees. */
 export const MAX_REPEATED_PATHS = 500_000;
@@ -58,10 +58,5 @@ function compare(
 function listingOf(objects: ObjectReader, tree: Oid | null): TreeListing {
   if (tree === null || isEmptyTree(tree)) return EMPTY_LISTING;
   const { data } = objects.read(tree);
-  try {
-    return listTree(data, tree);
-  } catch (error) {
-    if (!isAgentqError(error, "repository-corrupt")) throw error;
-    return EMPTY_LISTING;
-  }
+  return nullOn("repository-corrupt", () => listTree(data, tree)) ?? EMPTY_LISTING;
 }

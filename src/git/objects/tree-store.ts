@@ -1,8 +1,9 @@
 /** Stores the new objects of a merged tree in a clone. */
-import { AgentqError, isAgentqError } from "../../errors.ts";
+import { AgentqError } from "../../errors.ts";
 import type { ObjectStore } from "./odb.ts";
 import { isGitlinkMode, isTreeMode, parseTree } from "./tree.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { nullOn } from "../null-on.ts";
 
 /**
  * Copies the objects that `store` lacks from `source`, in one batch. It covers everything reachable from `tree` and
@@ -17,20 +18,11 @@ export function storeTree(
 ): void {
   if (source === store) return;
   const missing = new Set<Oid>();
-  const readOrNote = (oid: Oid) => {
-    try {
-      return source.read(oid);
-    } catch (error) {
-      if (!isAgentqError(error, "object-missing")) throw error;
-      missing.add(oid);
-      return null;
-    }
-  };
   store.batch(() => {
     const add = (mode: number, oid: Oid): void => {
       if (isGitlinkMode(mode) || store.has(oid)) return;
-      const object = readOrNote(oid);
-      if (object === null) return;
+      const object = nullOn("object-missing", () => source.read(oid));
+      if (object === null) return void missing.add(oid);
       if (object.large) return store.writeChunked(object.large);
       const { type, data } = object;
       if (isTreeMode(mode)) {

@@ -2,11 +2,11 @@
  * Finds the first entry of a tree that must not land: an unsafe path, or a tree that git would never write.
  * Once such an entry is on the branch, nobody can check the branch out.
  */
-import { isAgentqError } from "../../errors.ts";
 import { unsafeName } from "../paths/path-safety.ts";
 import { compareTreeEntries, isSymlinkMode, isTreeMode } from "./tree.ts";
 import { EMPTY_LISTING, listTree, type TreeListing, unsharedEntries } from "./tree-listing.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { nullOn } from "../null-on.ts";
 
 /** The maximum path length on Linux, excluding the terminating NUL. */
 const LONGEST = 4095;
@@ -81,11 +81,5 @@ function unusableTarget(objects: ObjectReader, oid: Oid): string | null {
 /** Returns a tree's entries, or null if the object is not a well-formed tree. @throws `object-missing` */
 function listingOf(objects: ObjectReader, oid: Oid): TreeListing | null {
   const { type, data } = objects.read(oid);
-  if (type !== "tree") return null;
-  try {
-    return listTree(data, oid);
-  } catch (error) {
-    if (!isAgentqError(error, "repository-corrupt")) throw error;
-    return null;
-  }
+  return type === "tree" ? nullOn("repository-corrupt", () => listTree(data, oid)) : null;
 }

@@ -1,5 +1,4 @@
 /** Finds the untracked files that `git add -A` would add. */
-import { isAgentqError } from "../../errors.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import { isGitlinkMode } from "../objects/tree.ts";
 import type { IgnoreFiles } from "../paths/ignore.ts";
@@ -10,6 +9,7 @@ import { childOf, foldingOf, nameOf, precomposed, spellingsOn } from "./spelling
 import { isDenied } from "./unreadable.ts";
 import { type Listed, parentOf, type WorkTree } from "./work-tree.ts";
 import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
+import { nullOn } from "../null-on.ts";
 
 export type Tracked = Pick<TreeLeaf, "path" | "mode">;
 
@@ -110,12 +110,9 @@ export function isLinkedWorktree(files: WorkTree, path: string): boolean {
 /** HEAD of the repository whose work tree is the directory `path`, or null if it is an ordinary directory. */
 export function nestedHead(files: WorkTree, path: string): Head | null {
   if (files.glance(`${path}/.git`) === null) return null;
-  try {
+  return nullOn("not-a-repository", () => {
     const directory = `${files.root}/${pathFromBytes(path)}`;
     const { found } = enterRepository(`${directory}/.git`);
     return found && openRepository(directory, { found }).head();
-  } catch (error) {
-    if (isAgentqError(error, "not-a-repository")) return null;
-    throw error;
-  }
+  });
 }

@@ -21,6 +21,7 @@ import { fetchedList } from "../../refs/fetched-list.ts";
 import { storePack } from "../../pack/pack-store.ts";
 import { tidyPacks } from "../../pack/pack-tidy.ts";
 import { assertSameFormat, formatIn, formatOf } from "../../objects/object-format.ts";
+import { nullOn } from "../../null-on.ts";
 
 /**
  * Opens the repository at `path`.
@@ -163,12 +164,8 @@ export function openFileOrigin(
         throwIfAborted(signal);
         const found = new Map<Oid, Uint8Array>();
         for (const oid of oids) {
-          try {
-            const object = objects.read(oid);
-            if (object.type === "commit") found.set(oid, object.data);
-          } catch (error) {
-            if (!isAgentqError(error, "object-missing")) throw error;
-          }
+          const object = nullOn("object-missing", () => objects.read(oid));
+          if (object?.type === "commit") found.set(oid, object.data);
         }
         return found;
       });

@@ -33,6 +33,7 @@ import { assertSameFormat, formatOf, isZeroOid } from "../../objects/object-form
 import { advertisedFormat } from "./advertisement.ts";
 import type { RepeatRules } from "./rate-limit.ts";
 import { OutdatedPush, rulesForPush } from "./repeated-push.ts";
+import { nullOn } from "../../null-on.ts";
 
 /** A git-receive-pack that has sent its advertisement. */
 export interface PushSession {
@@ -135,16 +136,6 @@ export async function pushOver(
     return { list, body, isLarge: typeof body === "function" || body.length > WORTH_ASKING };
   }
 
-  /** Null if the history ends first. A shallow clone cannot see that a commit below its boundary is on the branch. */
-  function requestWithoutAsking(): ReturnType<typeof requestWithout> | null {
-    try {
-      return requestWithout([]);
-    } catch (error) {
-      if (!isAgentqError(error, "object-missing")) throw error;
-      return null;
-    }
-  }
-
   /** A request that names the clone's boundary makes the server check that it has the history below. */
   async function requestAfterAsking(): Promise<ReturnType<typeof requestWithout>> {
     const common = await negotiate();
@@ -159,7 +150,8 @@ export async function pushOver(
   }
 
   // If the server has moved on, we would send all history unless we ask what it has.
-  const unasked = hasMovedOn ? null : requestWithoutAsking();
+  // We must also ask if the history ends first: a shallow clone cannot see that a commit below its boundary is on the branch.
+  const unasked = hasMovedOn ? null : nullOn("object-missing", () => requestWithout([]));
   let request = unasked ?? await requestAfterAsking();
   if (unasked?.isLarge) {
     // We may have only a ref's newest commits, while a queue's older entries hold earlier submissions.
