@@ -13,7 +13,7 @@ import { formatIdentity, identitySeconds, parseIdentity } from "../../src/git/ob
 import { openObjectStore } from "../../src/git/objects/odb.ts";
 import { hashObject, isOid, oidAt, oidBytes } from "../../src/git/objects/oid.ts";
 import { openRepository } from "../../src/git/repository/repository.ts";
-import { parseTag, peel } from "../../src/git/objects/tag.ts";
+import { peel, taggedObject } from "../../src/git/objects/tag.ts";
 import {
   compareTreeEntries,
   MODE,
@@ -281,12 +281,9 @@ describe("tags", () => {
     git(dir, "tag", "-a", "-m", "of a tag", "v2", "v1");
     git(dir, "tag", "-a", "-m", "of a tree", "v3", "HEAD^{tree}");
     const { objects } = openRepository(dir);
-    const read = (rev: string) => parseTag(objects.read(git(dir, "rev-parse", rev)).data);
-    assert.equal(read("v1").object, head);
-    assert.equal(read("v1").name, "v1");
-    assert.match(read("v1").tagger ?? "", /^C O Mitter </);
-    assert.equal(Buffer.from(read("v1").message).toString(), "message\n");
-    assert.equal(read("v2").type, "tag");
+    const read = (rev: string) => taggedObject(objects.read(git(dir, "rev-parse", rev)).data);
+    assert.equal(read("v1"), head);
+    assert.equal(read("v2"), git(dir, "rev-parse", "v1"));
     assert.deepEqual(peel(objects, git(dir, "rev-parse", "v2")), { oid: head, type: "commit" });
     assert.deepEqual(peel(objects, git(dir, "rev-parse", "v3")), {
       oid: git(dir, "rev-parse", "HEAD^{tree}"),
@@ -294,11 +291,11 @@ describe("tags", () => {
     });
   });
 
-  test("parseTag() accepts a missing tagger or message and rejects malformed tags", () => {
-    assert.equal(parseTag(bytes(`object ${A}\ntype commit\ntag v0\n\nold\n`)).tagger, null);
+  test("taggedObject() accepts a missing tagger or message and rejects malformed tags", () => {
+    assert.equal(taggedObject(bytes(`object ${A}\ntype commit\ntag v0\n\nold\n`)), A);
     assert.equal(
-      parseTag(bytes(`object ${A}\ntype commit\ntag v0\ntagger T <> 1 +0000\n`)).message.length,
-      0,
+      taggedObject(bytes(`object ${A}\ntype commit\ntag v0\ntagger T <> 1 +0000\n`)),
+      A,
     );
     for (
       const bad of [
@@ -308,7 +305,7 @@ describe("tags", () => {
         `type commit\nobject ${A}\n`,
       ]
     ) {
-      assert.throws(() => parseTag(bytes(bad)), corrupt);
+      assert.throws(() => taggedObject(bytes(bad)), corrupt);
     }
   });
 });

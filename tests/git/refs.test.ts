@@ -4,11 +4,12 @@ import { dirname, join } from "node:path";
 import { describe, test } from "node:test";
 import fc from "fast-check";
 import { isAgentqError } from "../../src/errors.ts";
-import { parsePackedRefs, withPackedRefs } from "../../src/git/refs/packed-refs.ts";
+import { withPackedRefs } from "../../src/git/refs/packed-refs.ts";
 import { checkBranchName, checkRefName, isRefName } from "../../src/git/refs/ref-name.ts";
 import { setSymbolicRef, updateRef } from "../../src/git/refs/ref-update.ts";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import { commit, git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
+import { resolveRef } from "../../src/git/refs/refs.ts";
 
 const code = (wanted: string) => (error: unknown) => {
   assert.ok(isAgentqError(error), String(error));
@@ -165,10 +166,14 @@ describe("reading refs", () => {
     git(dir, "symbolic-ref", "refs/heads/unborn", "refs/heads/nothing");
     git(dir, "symbolic-ref", "refs/heads/round", "refs/heads/round2");
     git(dir, "symbolic-ref", "refs/heads/round2", "refs/heads/round");
-    const { refs } = openRepository(dir);
+    const repository = openRepository(dir);
+    const { refs } = repository;
     assert.deepEqual(refs.read("refs/remotes/origin/HEAD"), { target: "refs/heads/a" });
     assert.equal(refs.get("refs/remotes/origin/HEAD"), git(dir, "rev-parse", "a"));
-    assert.deepEqual(refs.resolve("refs/heads/unborn"), { name: "refs/heads/nothing", oid: null });
+    assert.deepEqual(resolveRef(repository, "refs/heads/unborn"), {
+      name: "refs/heads/nothing",
+      oid: null,
+    });
     assert.throws(() => refs.get("refs/heads/round"), code("repository-corrupt"));
     rmSync(join(dir, ".git/refs/heads/round"));
     rmSync(join(dir, ".git/refs/heads/round2"));
@@ -223,7 +228,7 @@ describe("reading refs", () => {
     git(dir, "tag", "-d", "annotated");
     const content = readFileSync(join(dir, ".git/packed-refs"));
     assert.ok(content.length > 128 * 1024);
-    const all = parsePackedRefs(content);
+    const all = withPackedRefs(join(dir, ".git"), (packed) => packed.list(""));
     assert.deepEqual(all.map(({ oid, name }) => `${oid} ${name}`), gitRefs(dir, ""));
     const byName = new Map(all.map((ref) => [ref.name, ref]));
     withPackedRefs(join(dir, ".git"), (packed) => {

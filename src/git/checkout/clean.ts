@@ -41,13 +41,11 @@ export interface CleanPlan {
   readonly isRepositoryLink: (name: string) => boolean;
 }
 
-/** Removes untracked files. Yields each path after removing it, and null periodically so that the caller can pause. */
-export function* removeDebris(plan: CleanPlan): Generator<string | null, void> {
-  yield* cleanDirectory(plan, "");
-}
-
-/** Cleans one directory that stays, because something tracked is in it. */
-function* cleanDirectory(plan: CleanPlan, directory: string): Generator<string | null, void> {
+/**
+ * Removes untracked files. Yields each path after removing it, and null periodically so that the caller can pause.
+ * @param directory one that stays, because something tracked is in it
+ */
+export function* removeDebris(plan: CleanPlan, directory = ""): Generator<string | null, void> {
   const { files, wanted, wantedDirectories, gitlinks } = plan;
   yield null;
   for (const { name, isDirectory } of files.list(directory)) {
@@ -65,7 +63,7 @@ function* cleanDirectory(plan: CleanPlan, directory: string): Generator<string |
         const ignores = plan.ignores.ignores(path, true)
           ? { ...plan.ignores, ignores: () => true }
           : plan.ignores;
-        yield* cleanDirectory({ ...plan, ignores }, path);
+        yield* removeDebris({ ...plan, ignores }, path);
       } else {
         files.remove(path);
         yield path;

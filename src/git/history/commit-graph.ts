@@ -10,7 +10,6 @@ import type { Buffer } from "node:buffer";
 import { isOid, oidAt, oidBytes } from "../objects/oid.ts";
 import { FileVanished, type SliceFile, type SlicePool } from "../pack/pack-windows.ts";
 import type { ObjectFormat, Oid } from "../types.ts";
-import { SHA1 } from "../objects/object-format.ts";
 import { readText } from "../files.ts";
 
 /** The commit data that history walks need. */
@@ -78,7 +77,7 @@ function openLayer(file: SliceFile, base: number, format: ObjectFormat): Layer |
 export function openCommitGraph(
   objectsDir: string,
   pool: SlicePool,
-  format: ObjectFormat = SHA1,
+  format: ObjectFormat,
 ): CommitGraph | null {
   const info = `${objectsDir}/info`;
   const chain = readText(`${info}/commit-graphs/commit-graph-chain`, "latin1") ?? "";

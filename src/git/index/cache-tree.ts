@@ -6,7 +6,6 @@
  */
 import { Buffer } from "node:buffer";
 import type { ObjectFormat, Oid } from "../types.ts";
-import { SHA1 } from "../objects/object-format.ts";
 
 export interface CacheTree {
   /** The directory's own name (byte string), "" for the root. */
@@ -22,7 +21,7 @@ export interface CacheTree {
 export function parseCacheTree(
   data: Buffer,
   entries: number,
-  { bytes }: ObjectFormat = SHA1,
+  { bytes }: ObjectFormat,
 ): CacheTree | null {
   let at = 0;
   const readNode = (depth: number): CacheTree | null => {

@@ -81,22 +81,10 @@ export const FULL_TRUST: StatTrust = { ctime: true, full: true };
  * Whether a file's stat data matches the entry's. The device is not compared, because it can change between mounts.
  * Nanoseconds are compared if the entry has them. Being stricter than git costs only an extra file read.
  */
-function sameStat(entry: StatData, file: StatData, trust: StatTrust): boolean {
-  if (entry.size !== file.size || entry.mtimeSec !== file.mtimeSec) return false;
-  if (!trust.full) return true;
-  if (entry.mtimeNsec !== file.mtimeNsec && entry.mtimeNsec !== 0) return false;
-  if (trust.ctime) {
-    if (entry.ctimeSec !== file.ctimeSec) return false;
-    if (entry.ctimeNsec !== file.ctimeNsec && entry.ctimeNsec !== 0) return false;
-  }
-  return entry.ino === file.ino && entry.uid === file.uid && entry.gid === file.gid;
-}
-
-/** {@link sameStat} for a raw stat result. It avoids the conversion, because most files are unchanged. */
 export function isStatOf(entry: StatData, stat: BigIntStats, trust: StatTrust): boolean {
-  if (!trust.full) return sameStat(entry, statData(stat), trust);
-  return low32(stat.size) === entry.size &&
-    isMoment(stat.mtimeNs, entry.mtimeSec, entry.mtimeNsec) &&
+  if (low32(stat.size) !== entry.size) return false;
+  if (!trust.full) return isMoment(stat.mtimeNs, entry.mtimeSec, 0);
+  return isMoment(stat.mtimeNs, entry.mtimeSec, entry.mtimeNsec) &&
     (!trust.ctime || isMoment(stat.ctimeNs, entry.ctimeSec, entry.ctimeNsec)) &&
     low32(stat.ino) === entry.ino && low32(stat.uid) === entry.uid && low32(stat.gid) === entry.gid;
 }

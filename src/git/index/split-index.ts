@@ -11,7 +11,6 @@ import type { Buffer } from "node:buffer";
 import type { AgentqError } from "../../errors.ts";
 import type { IndexEntry } from "./index-format.ts";
 import type { ObjectFormat, Oid } from "../types.ts";
-import { SHA1 } from "../objects/object-format.ts";
 
 export interface IndexLink {
   readonly checksum: Oid;
@@ -25,7 +24,7 @@ type Corrupt = (what: string) => AgentqError;
 export function parseLink(
   body: Buffer,
   corrupt: Corrupt,
-  { bytes }: ObjectFormat = SHA1,
+  { bytes }: ObjectFormat,
 ): IndexLink | null {
   if (body.length < bytes) throw corrupt("is cut off");
   const checksum = body.toString("hex", 0, bytes);

@@ -13,7 +13,6 @@ import type { BoundedCache } from "./bounded-cache.ts";
 import { openPack, type Pack } from "../pack/pack.ts";
 import { FileVanished, type SlicePool } from "../pack/pack-windows.ts";
 import type { ObjectFormat, Oid } from "../types.ts";
-import { SHA1 } from "./object-format.ts";
 import { cannot, codeOf } from "../files.ts";
 
 /** With more packs than this, the loose file is checked first, because one lookup is cheaper than many. */
@@ -70,8 +69,8 @@ export function openObjectSources(
   objectsDir: string,
   pool: SlicePool,
   bases: BoundedCache,
-  borrowed?: string,
-  format: ObjectFormat = SHA1,
+  borrowed: string | undefined,
+  format: ObjectFormat,
 ): ObjectSources {
   const own: Source = { directory: objectsDir, packs: null, listed: -1n };
   let alternates: Source[] | null = null;

@@ -17,7 +17,6 @@ const REF_DELTA = 7;
 const CHECKSUM = Buffer.alloc(4);
 
 export interface Entry {
-  readonly offset: number;
   readonly type: number;
   readonly size: number;
   /** Where the zlib stream begins. */
@@ -65,7 +64,7 @@ export function entryAt(
     base = head.toString("hex", at, at + format.bytes);
     at += format.bytes;
   } else if (!TYPES[type]) throw corrupt(from, `has an entry of type ${type}`);
-  return { offset, type, size, stream: offset + at, base };
+  return { type, size, stream: offset + at, base };
 }
 
 /** Inflates an entry. Returns its data (for a delta, the instructions) and stream length. @throws `protocol-error` */

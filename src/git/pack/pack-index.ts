@@ -11,7 +11,6 @@ import { AgentqError } from "../../errors.ts";
 import { oidAt, oidBytes } from "../objects/oid.ts";
 import type { SliceFile } from "./pack-windows.ts";
 import type { ObjectFormat, Oid } from "../types.ts";
-import { SHA1 } from "../objects/object-format.ts";
 
 /** An index of up to this many bytes is read in one call. */
 const SMALL = 4096;
@@ -24,8 +23,6 @@ export interface PackIndex {
   find(oid: Oid): number;
   /** Ids that begin with these hex digits (at least two), at most `limit`. */
   prefixed(prefix: string, limit: number): Oid[];
-  /** Every id with its offset, in id order. */
-  entries(): Iterable<{ oid: Oid; offset: number }>;
 }
 
 function compareId(data: Buffer, at: number, id: Buffer): number {
@@ -37,7 +34,7 @@ function compareId(data: Buffer, at: number, id: Buffer): number {
 }
 
 /** @throws `repository-corrupt` for an unknown version, a decreasing fan-out table or a wrong file length */
-export function openPackIndex(file: SliceFile, format: ObjectFormat = SHA1): PackIndex {
+export function openPackIndex(file: SliceFile, format: ObjectFormat): PackIndex {
   const { bytes, digits } = format;
   const trailer = 2 * bytes;
   const corrupt = (what: string) =>
@@ -165,12 +162,6 @@ export function openPackIndex(file: SliceFile, format: ObjectFormat = SHA1): Pac
         found.push(oid);
       }
       return found;
-    },
-    *entries() {
-      for (let i = 0; i < count; i++) {
-        const { data, at } = idOf(i);
-        yield { oid: oidAt(data, at, format), offset: offsetAt(i) };
-      }
     },
   };
 }

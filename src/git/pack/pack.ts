@@ -17,7 +17,6 @@ import type { StoredBlob } from "../objects/stored-blob.ts";
 import { openPackIndex, type PackIndex } from "./pack-index.ts";
 import type { SliceFile, SlicePool } from "./pack-windows.ts";
 import type { ObjectFormat, ObjectType, Oid, RawObject } from "../types.ts";
-import { SHA1 } from "../objects/object-format.ts";
 
 const TYPES: readonly (ObjectType | null)[] = [null, "commit", "tree", "blob", "tag"];
 const OFS_DELTA = 6;
@@ -29,8 +28,7 @@ export interface Pack {
   /** Path of the `.pack` file. */
   readonly path: string;
   index(): PackIndex;
-  read(offset: number): RawObject;
-  /** Like `read`, but with `locatesLarge` it only says where a large blob is, unless that is a delta. */
+  /** Reads an object. With `locatesLarge` it only says where a large blob is, unless that is a delta. */
   readOrLocate(offset: number, locatesLarge: boolean): RawObject | StoredBlob;
   stat(offset: number): { type: ObjectType; size: number };
   close(): void;
@@ -51,7 +49,7 @@ export function openPack(
   path: string,
   pool: SlicePool,
   cache: BoundedCache,
-  format: ObjectFormat = SHA1,
+  format: ObjectFormat,
 ): Pack {
   const file: SliceFile = pool.open(path);
   const bases = cache.part<RawObject>();
@@ -212,7 +210,6 @@ export function openPack(
   return {
     path,
     index: getIndex,
-    read: (offset) => readOrLocate(offset, false) as RawObject,
     readOrLocate,
     stat,
     close() {

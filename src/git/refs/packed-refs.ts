@@ -83,11 +83,6 @@ function fromText(text: string, path: string): PackedRefs {
   };
 }
 
-/** Parses the content of a packed-refs file. @throws `repository-corrupt`, naming `path` */
-export function parsePackedRefs(content: Uint8Array, path = "packed-refs"): PackedRef[] {
-  return fromText(Buffer.from(content).toString("latin1"), path).list("");
-}
-
 /** Binary-searches an open, sorted file. */
 function searchable(fd: number, size: number, start: number, path: string): PackedRefs {
   const text = (at: number, length: number): string =>

@@ -8,7 +8,7 @@ import { commitInfo } from "../history/history.ts";
 import { isOid } from "../objects/oid.ts";
 import { isPseudoRef, isRefName } from "./ref-name.ts";
 import type { Repository } from "../repository/repository.ts";
-import { parseTag, peel } from "../objects/tag.ts";
+import { peel, taggedObject } from "../objects/tag.ts";
 import type { ObjectType, Oid } from "../types.ts";
 
 function unknown(rev: string, why: string, hint?: string): AgentqError {
@@ -108,7 +108,7 @@ function peelTo(repository: Repository, oid: Oid, type: ObjectType | "any", rev:
   for (;;) {
     const found = repository.objects.stat(oid).type;
     if (found === type || type === "any" && found !== "tag") return oid;
-    if (found === "tag") oid = parseTag(repository.objects.read(oid).data, oid).object;
+    if (found === "tag") oid = taggedObject(repository.objects.read(oid).data, oid);
     else if (found === "commit" && type === "tree") {
       return parseCommit(repository.objects.read(oid).data, oid).tree;
     } else throw unknown(rev, `is a ${found}, not a ${type}`);

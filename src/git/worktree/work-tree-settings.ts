@@ -67,13 +67,12 @@ export function ownFileSettings(config: GitConfig): string {
  */
 export function conversionDigest(
   repository: Pick<Repository, "commonDir" | "config">,
-  env: Readonly<Record<string, string | undefined>> = process.env,
 ): string {
   const { symlinks, eol, fileMode, ignoreCase } = workTreeSettings(repository.config);
   const digest = createHash("sha256").update(
     JSON.stringify({ symlinks, eol, fileMode, ignoreCase }),
   );
-  for (const content of outsideAttributes(repository, env)) {
+  for (const content of outsideAttributes(repository)) {
     digest.update(content === null ? "-" : `${content.length}:`).update(content ?? "");
   }
   return digest.digest("hex");
@@ -82,8 +81,8 @@ export function conversionDigest(
 /** Reads info/attributes, core.attributesFile and the system-wide attributes file. */
 function outsideAttributes(
   { commonDir, config }: Pick<Repository, "commonDir" | "config">,
-  env: Readonly<Record<string, string | undefined>>,
 ): [info: Uint8Array | null, global: Uint8Array | null, system: Uint8Array | null] {
+  const { env } = process;
   const noSystem = /^(?:1|true|yes|on)$/i.test(env.GIT_ATTR_NOSYSTEM ?? "");
   return [
     readRegularFile(join(commonDir, "info", "attributes")),
@@ -96,9 +95,8 @@ function outsideAttributes(
 export function repositoryAttributes(
   repository: Pick<Repository, "commonDir" | "config">,
   files: AttributeFiles,
-  env: Readonly<Record<string, string | undefined>> = process.env,
 ): AttributeLookup {
-  const [info, global, system] = outsideAttributes(repository, env);
+  const [info, global, system] = outsideAttributes(repository);
   return attributeLookup({
     files,
     info,
@@ -112,13 +110,12 @@ export function repositoryAttributes(
 export function repositoryIgnores(
   repository: Pick<Repository, "commonDir" | "config">,
   files: IgnoreFiles,
-  env: Readonly<Record<string, string | undefined>> = process.env,
 ): IgnoreRules {
   const { commonDir, config } = repository;
   return ignoreLookup({
     files,
     info: readRegularFile(join(commonDir, "info", "exclude")),
-    global: readUserFile(config, "core.excludesFile", "ignore", env),
+    global: readUserFile(config, "core.excludesFile", "ignore", process.env),
     ignoreCase: config.getBoolean("core.ignoreCase") ?? false,
   });
 }
