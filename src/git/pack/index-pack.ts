@@ -14,7 +14,6 @@ import { tmpdir } from "node:os";
 import { crc32, deflateSync } from "node:zlib";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
-import { TYPES } from "./pack-entry.ts";
 import {
   MAX_COMMIT_BYTES,
   type OnObject,
@@ -22,9 +21,9 @@ import {
   type ResolvedPack,
   type ResolveOptions,
 } from "./pack-resolve.ts";
-import { corrupt, fileSource, packCutOff, type PackSource, WINDOW } from "./pack-source.ts";
-import { installPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
-import { entryHeader, entryTable, type PackedEntry, packHeader } from "./pack-write.ts";
+import { corrupt, fileSource, packCutOff, type PackSource } from "./pack-source.ts";
+import { installPack, sealPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
+import { entryHeader, entryTable, type PackedEntry, TYPES } from "./pack-write.ts";
 import type { ObjectFormat, Oid, RawObject } from "../types.ts";
 import { SHA1 } from "../objects/object-format.ts";
 import { discard, writeAll } from "../files.ts";
@@ -184,15 +183,5 @@ function complete(fd: number, source: PackSource, pack: ResolvedPack, format: Ob
     offset += chunk.length;
   }
   const table = entryTable(added, pack.table);
-  writeAll(fd, packHeader(table.offsets.length), 0);
-  const hash = createHash(format.name);
-  const whole = fileSource(fd);
-  for (let at = 0; at < whole.size;) {
-    const chunk = whole.read(at, WINDOW);
-    hash.update(chunk);
-    at += chunk.length;
-  }
-  const checksum = hash.digest();
-  writeAll(fd, checksum, offset);
-  return { table, checksum };
+  return { table, checksum: sealPack(fd, table.offsets.length, format) };
 }

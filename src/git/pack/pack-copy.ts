@@ -10,19 +10,17 @@ import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { crc32, deflate } from "../../platform/compress.ts";
 import { errnoOf } from "../../platform/fs/durable.ts";
-import { createHash } from "../../platform/hash.ts";
 import { SHA1 } from "../objects/object-format.ts";
 import { oidBytes } from "../objects/oid.ts";
 import { pacer } from "../repository/pacer.ts";
 import type { FetchTarget, ObjectFormat, Oid } from "../types.ts";
-import { entryAt, TYPES } from "./pack-entry.ts";
+import { entryAt } from "./pack-entry.ts";
 import { type LocatedEntry, locateEntries } from "./pack-layout.ts";
 import { fileSource, type PackSource } from "./pack-source.ts";
-import { installPack, temporaryFile } from "./pack-store.ts";
-import { entryHeader, type PackedEntry, packHeader } from "./pack-write.ts";
+import { installPack, sealPack, temporaryFile } from "./pack-store.ts";
+import { entryHeader, type PackedEntry, packHeader, REF_DELTA, TYPES } from "./pack-write.ts";
 import { discard, writeAll } from "../files.ts";
 
-const REF_DELTA = 7;
 /** An index is read whole, which pays only if it has at most this many bytes for each wanted object. */
 const INDEX_BYTES_PER_OBJECT = 512;
 /** A larger entry is left to the caller, which can stream it. */
@@ -145,7 +143,8 @@ async function storePart(
     }
     if (entries.length === 0) return entries;
     writeAll(fd, buffer.subarray(0, filled));
-    const checksum = seal(fd, entries.length, buffer, format);
+    const checksum = sealPack(fd, entries.length, format);
+    fs.fsyncSync(fd);
     // `git gc` keeps promised objects only if they are in a promisor pack.
     installPack(into.packDirectory, path, checksum, entries, {
       promisor: into.isPartial !== false,
@@ -155,19 +154,4 @@ async function storePart(
     discard(path);
     fs.closeSync(fd);
   }
-}
-
-/** Writes the count, which is known only at the end, and the checksum. Syncs the pack and returns the checksum. */
-function seal(fd: number, count: number, buffer: Buffer, format: ObjectFormat): Buffer {
-  const header = packHeader(count);
-  fs.writeSync(fd, header, 0, header.length, 0);
-  const hash = createHash(format.name);
-  let size = 0;
-  for (let read; (read = fs.readSync(fd, buffer, 0, buffer.length, size)) > 0; size += read) {
-    hash.update(buffer.subarray(0, read));
-  }
-  const checksum = hash.digest();
-  writeAll(fd, checksum, size);
-  fs.fsyncSync(fd);
-  return checksum;
 }

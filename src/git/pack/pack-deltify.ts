@@ -11,10 +11,9 @@ import { oidBytes } from "../objects/oid.ts";
 import type { Oid } from "../types.ts";
 import { makeDelta } from "./delta-make.ts";
 import { applyDelta } from "./delta.ts";
-import { entryHeader } from "./pack-write.ts";
+import { entryHeader, REF_DELTA } from "./pack-write.ts";
 import { formatOf } from "../objects/object-format.ts";
 
-const REF_DELTA = 7;
 /** An entry that takes fewer bytes than this is not worth the work. */
 const MIN_PACKED_BYTES = 1024;
 const MAX_OBJECT_BYTES = 16 * 2 ** 20;

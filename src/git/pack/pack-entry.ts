@@ -6,14 +6,11 @@ import { AgentqError } from "../../errors.ts";
 import { adler32, inflateQuickly } from "../../platform/compress.ts";
 import { MAX_INFLATION, MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
 import { corrupt, type PackSource, WINDOW } from "./pack-source.ts";
-import type { ObjectFormat, ObjectType, Oid } from "../types.ts";
+import type { ObjectFormat, Oid } from "../types.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
 import { SHA1 } from "../objects/object-format.ts";
+import { OFS_DELTA, REF_DELTA, TYPES } from "./pack-write.ts";
 
-/** Object types, indexed by their type number in a pack. Number 0 is invalid. */
-export const TYPES: readonly (ObjectType | null)[] = [null, "commit", "tree", "blob", "tag"];
-const OFS_DELTA = 6;
-const REF_DELTA = 7;
 const CHECKSUM = Buffer.alloc(4);
 
 export interface Entry {

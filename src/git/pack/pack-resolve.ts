@@ -7,9 +7,9 @@ import { throwIfAborted } from "../../platform/clock.ts";
 import { pacer } from "../repository/pacer.ts";
 import { applyDelta, deltaResultSize } from "./delta.ts";
 import { hashObject, oidAt } from "../objects/oid.ts";
-import { entryAt, hashStreamed, inflate, TYPES } from "./pack-entry.ts";
+import { entryAt, hashStreamed, inflate } from "./pack-entry.ts";
 import { corrupt, crcOf, type PackSource, WINDOW } from "./pack-source.ts";
-import type { EntryTable } from "./pack-write.ts";
+import { type EntryTable, TYPES } from "./pack-write.ts";
 import type { ObjectFormat, ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
 import { SHA1 } from "../objects/object-format.ts";
 

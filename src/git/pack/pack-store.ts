@@ -16,12 +16,19 @@ import { fsyncDirectory } from "../objects/loose.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { releaseAbandonedKeeps } from "./pack-keep.ts";
 import { packName, unmarkedPackName } from "./pack-name.ts";
-import { type EntryTable, type PackedEntry, packIndexBytes, writePack } from "./pack-write.ts";
+import {
+  type EntryTable,
+  type PackedEntry,
+  packHeader,
+  packIndexBytes,
+  writePack,
+} from "./pack-write.ts";
 import { sharedBits } from "../repository/shared-repository.ts";
 import type { ObjectFormat, ObjectReader } from "../types.ts";
 import { openTemporary, removeAbandoned } from "../../platform/fs/temporary.ts";
 import { formatOf, OBJECT_FORMATS } from "../objects/object-format.ts";
 import { cannot, codeOf, discard, writeAll } from "../files.ts";
+import { createHash } from "../../platform/hash.ts";
 
 export interface StoreOptions {
   /** The permission bits that `core.sharedRepository` adds (0 for none). */
@@ -151,9 +158,22 @@ export function storePack(
   options: StoreOptions = {},
 ): string | null {
   if (list.length === 0) return null;
+  return storeWritten(
+    packDirectory,
+    options,
+    (fd) => writeObjects(fd, objects, list, options.level),
+  );
+}
+
+/** Stores the pack that `write` puts into a temporary file. Returns the path of the `.pack` file. */
+export function storeWritten(
+  packDirectory: string,
+  options: StoreOptions,
+  write: (fd: number) => { checksum: Buffer; entries: readonly PackedEntry[] },
+): string {
   const { path, fd } = temporaryFile(packDirectory, "pack");
   try {
-    const { checksum, entries } = writeObjects(fd, objects, list, options.level);
+    const { checksum, entries } = write(fd);
     fs.fsyncSync(fd);
     return installPack(packDirectory, path, checksum, entries, options);
   } catch (error) {
@@ -185,4 +205,18 @@ function writeObjects(
   }
   writeAll(fd, Buffer.concat(waiting));
   return { checksum: step.value, entries };
+}
+
+/** Writes the count into a pack whose entries are complete, and appends the checksum, which it returns. */
+export function sealPack(fd: number, count: number, format: ObjectFormat): Buffer {
+  writeAll(fd, packHeader(count), 0);
+  const hash = createHash(format.name);
+  const buffer = Buffer.allocUnsafeSlow(2 ** 20);
+  let size = 0;
+  for (let read; (read = fs.readSync(fd, buffer, 0, buffer.length, size)) > 0; size += read) {
+    hash.update(buffer.subarray(0, read));
+  }
+  const checksum = hash.digest();
+  writeAll(fd, checksum, size);
+  return checksum;
 }

@@ -17,7 +17,7 @@
  * combined separately, into a new promisor pack.
  */
 import { Buffer } from "node:buffer";
-import { closeSync, fsyncSync, readFileSync, statSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { crc32 } from "../../platform/compress.ts";
 import { createHash } from "../../platform/hash.ts";
@@ -27,8 +27,8 @@ import { oidBytes } from "../objects/oid.ts";
 import { deltify } from "./pack-deltify.ts";
 import { withKeep } from "./pack-keep.ts";
 import { isOwnPack } from "./pack-name.ts";
-import { installPack, type StoreOptions, temporaryFile } from "./pack-store.ts";
-import { type PackedEntry, packHeader } from "./pack-write.ts";
+import { type StoreOptions, storeWritten } from "./pack-store.ts";
+import { OFS_DELTA, type PackedEntry, packHeader, REF_DELTA } from "./pack-write.ts";
 import { backdatePack, removeStaleMultiPackIndex } from "./stale-multi-pack-index.ts";
 import { OID_PATTERN, SHA1 } from "../objects/object-format.ts";
 import type { ObjectFormat } from "../types.ts";
@@ -41,8 +41,6 @@ const MANY = 32;
 /** Fewer packs are combined if they take this many bytes besides the largest, because each may repeat a large file. */
 const SEVERAL = 8;
 const SEVERAL_BYTES = 2 * 1024 * 1024;
-const OFS_DELTA = 6;
-const REF_DELTA = 7;
 /** Packs of this size or larger are not combined. */
 const SMALL = 4 * 1024 * 1024;
 
@@ -207,19 +205,10 @@ function combine(
   }
   const body = Buffer.concat([packHeader(chunks.size), ...chunks.values()]);
   const checksum = createHash(format.name).update(body).digest();
-  const { path, fd } = temporaryFile(packDirectory, "pack");
-  try {
-    try {
-      writeAll(fd, Buffer.concat([body, checksum]));
-      fsyncSync(fd);
-      installPack(packDirectory, path, checksum, entries, options);
-    } finally {
-      closeSync(fd);
-    }
-  } catch (error) {
-    discard(path);
-    throw ioError("store a pack in", packDirectory, error);
-  }
+  storeWritten(packDirectory, options, (fd) => {
+    writeAll(fd, Buffer.concat([body, checksum]));
+    return { checksum, entries };
+  });
 }
 
 /** Returns an entry's bytes. An offset delta is rewritten as a ref delta, which is valid at any position. */

@@ -15,8 +15,10 @@ import { asBuffer, oidBytes } from "../objects/oid.ts";
 import type { ObjectFormat, ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
 import { formatOf, isEmptyTree } from "../objects/object-format.ts";
 
-const TYPE_NUMBER: Record<ObjectType, number> = { commit: 1, tree: 2, blob: 3, tag: 4 };
-const REF_DELTA = 7;
+/** Object types, indexed by their type number in a pack. Number 0 is invalid. */
+export const TYPES: readonly (ObjectType | null)[] = [null, "commit", "tree", "blob", "tag"];
+export const OFS_DELTA = 6;
+export const REF_DELTA = 7;
 const DEFAULT_LEVEL = 6;
 
 /** The size range in which deltas are tried. Smaller objects gain nothing, and larger ones need too much memory. */
@@ -119,11 +121,11 @@ function entryOf(objects: ObjectReader, item: Enumerated, options: PackOptions):
       ];
     }
   }
-  return [entryHeader(TYPE_NUMBER[type], data.length), deflate(data, options.level)];
+  return [entryHeader(TYPES.indexOf(type), data.length), deflate(data, options.level)];
 }
 
 function* largeEntry(blob: ChunkedBlob, level = DEFAULT_LEVEL): Generator<Buffer> {
-  yield entryHeader(TYPE_NUMBER.blob, blob.size);
+  yield entryHeader(TYPES.indexOf("blob"), blob.size);
   for (const piece of deflateBlob(blob, { level, hasHeader: false })) yield asBuffer(piece);
 }
 

@@ -17,10 +17,8 @@ import type { StoredBlob } from "../objects/stored-blob.ts";
 import { openPackIndex, type PackIndex } from "./pack-index.ts";
 import type { SliceFile, SlicePool } from "./pack-windows.ts";
 import type { ObjectFormat, ObjectType, Oid, RawObject } from "../types.ts";
+import { OFS_DELTA, REF_DELTA, TYPES } from "./pack-write.ts";
 
-const TYPES: readonly (ObjectType | null)[] = [null, "commit", "tree", "blob", "tag"];
-const OFS_DELTA = 6;
-const REF_DELTA = 7;
 /** An upper bound on an entry's header: 10 bytes of size, then 10 of base distance or 32 of base id. */
 const HEADER = 42;
 
