@@ -59,10 +59,10 @@ export function crc32(data: Uint8Array, before = 0): number {
   return bun?.hash ? bun.hash.crc32(data, before) : nodeZlib().crc32(data, before);
 }
 
-/** The checksum with which a zlib stream of this content ends. */
-export function adler32(content: Uint8Array): number {
-  if (bun?.hash) return bun.hash.adler32(content);
-  let [a, b] = [1, 0];
+/** The checksum with which a zlib stream of this content ends. `before` is that of the content before it. */
+export function adler32(content: Uint8Array, before = 1): number {
+  if (bun?.hash && before === 1) return bun.hash.adler32(content);
+  let [a, b] = [before & 0xffff, before >>> 16];
   for (let at = 0; at < content.length; a %= 65521, b %= 65521) {
     // Reducing every 3800 bytes keeps the sums within 31 bits.
     for (const end = Math.min(at + 3800, content.length); at < end; at++) b += a += content[at]!;

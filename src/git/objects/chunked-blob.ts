@@ -7,6 +7,7 @@ import { expectMuchWork } from "../../platform/jit.ts";
 import { releaseBuffers } from "../../platform/memory.ts";
 import type { ChunkedBlob, ObjectFormat } from "../types.ts";
 import { formatOf, SHA1 } from "./object-format.ts";
+import { adler32 } from "../../platform/compress.ts";
 
 export type { ChunkedBlob };
 
@@ -52,23 +53,4 @@ export function* deflateBlob(
   if (hasher.digest("hex") !== blob.oid) throw changedWhileRead(blob.name);
   yield EMPTY_FINAL_BLOCK;
   yield Uint8Array.of(checksum >>> 24, checksum >>> 16, checksum >>> 8, checksum);
-}
-
-const ADLER_MODULUS = 65521;
-/** The sums of this many bytes fit in a signed 32-bit integer. */
-const ADLER_RUN = 3800;
-
-/** Continues the checksum that ends a zlib stream. */
-function adler32(data: Uint8Array, before: number): number {
-  let low = before & 0xffff;
-  let high = before >>> 16;
-  for (let at = 0; at < data.length;) {
-    for (const end = Math.min(at + ADLER_RUN, data.length); at < end; at++) {
-      low += data[at]!;
-      high += low;
-    }
-    low %= ADLER_MODULUS;
-    high %= ADLER_MODULUS;
-  }
-  return high << 16 | low;
 }
