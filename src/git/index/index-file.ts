@@ -14,14 +14,7 @@ import { AgentqError } from "../../errors.ts";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { showLife } from "../../platform/process/liveness.ts";
 import { readWithTime, type Timestamp } from "./file-stat.ts";
-import {
-  breakStaleLock,
-  createLock,
-  describeOwner,
-  newLockText,
-  readLock,
-  releaseLock,
-} from "../transport/file/ref-lock.ts";
+import { describeOwner, readLock } from "../transport/file/ref-lock.ts";
 import { buryDead } from "../transport/file/orphans.ts";
 import { compareEntries, type IndexContent, parseIndex } from "./index-format.ts";
 import { serializeIndex } from "./index-write.ts";
@@ -31,6 +24,7 @@ import { removeFile } from "../../platform/fs/remove-file.ts";
 import { removeAbandoned, temporaryPath } from "../../platform/fs/temporary.ts";
 import { SHA1 } from "../objects/object-format.ts";
 import { readIfPresent, withFile, writeAll } from "../files.ts";
+import { takeLock } from "../transport/file/single-lock.ts";
 
 export interface IndexFile extends IndexContent {
   /** The index file's mtime, used to detect racily clean entries. Null if there is no index. */
@@ -94,20 +88,13 @@ export function lockIndex(
 ): IndexLock {
   const lockPath = `${path}.lock`;
   const life = home && showLife(home.gitDir, (mode) => mode);
-  const graveyard = home === null ? undefined : { lives: home.gitDir, life };
-  const { text, nonce } = newLockText(life);
   life?.note([relative(home!.gitDir, lockPath)]);
-  try {
-    while (createLock(lockPath, text) === "exists") {
-      if (breakStaleLock(lockPath, graveyard)) continue;
-      const owner = describeOwner(readLock(lockPath), home?.gitDir);
-      throw new AgentqError("index-locked", `The index is locked by ${lockPath}: ${owner}.`, {
-        details: { path: lockPath },
-      });
-    }
-  } catch (error) {
-    life?.end();
-    throw error;
+  const lock = takeLock(lockPath, home === null ? undefined : { lives: home.gitDir, life });
+  if (lock === null) {
+    const owner = describeOwner(readLock(lockPath), home?.gitDir);
+    throw new AgentqError("index-locked", `The index is locked by ${lockPath}: ${owner}.`, {
+      details: { path: lockPath },
+    });
   }
   if (home !== null) buryDead(home.gitDir, home.objects.packDirectory, life);
   removeAbandoned(dirname(path), ["index.agentq-"]);
@@ -116,13 +103,7 @@ export function lockIndex(
   const release = () => {
     if (!held) return;
     held = false;
-    try {
-      const owner = readLock(lockPath);
-      if (typeof owner === "object" && owner.nonce === nonce) releaseLock(lockPath);
-      life?.end();
-    } finally {
-      life?.abandon();
-    }
+    lock.release();
   };
   return {
     release,

@@ -2,7 +2,7 @@
 import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { removeFile } from "../../platform/fs/remove-file.ts";
-import { ownerLiveness, readLock } from "../transport/file/ref-lock.ts";
+import { isOrphaned } from "../transport/file/ref-lock.ts";
 import { pendingValue, withLock } from "./ref-update.ts";
 
 /** Removes the locks directly below `prefix` whose owners are known to be dead. Never throws. */
@@ -11,8 +11,7 @@ export function removeStaleRefLocks(commonDir: string, prefix: string): void {
   try {
     for (const name of readdirSync(directory).filter((name) => name.endsWith(".lock"))) {
       const lock = join(directory, name);
-      const owner = readLock(lock);
-      if (typeof owner !== "object" || ownerLiveness(owner, commonDir) !== "gone") continue;
+      if (!isOrphaned(lock, commonDir)) continue;
       withLock(lock, name, commonDir, () => removeFile(pendingValue(lock.replace(/\.lock$/, ""))));
     }
   } catch {

@@ -4,7 +4,7 @@
  */
 import { existsSync, readdirSync, rmSync } from "node:fs";
 import { isAgentqError } from "../../../errors.ts";
-import { ownerLiveness, readLock } from "./ref-lock.ts";
+import { isOrphaned } from "./ref-lock.ts";
 import { discard } from "../../files.ts";
 
 /** Removes the `.keep` file. */
@@ -14,12 +14,7 @@ export function releasePack(packPath: string): void {
 
 /** Removes agentq's `.keep` files whose owner is known to be dead, by its pid or its marker in `lives`. */
 export function releaseOrphans(packDirectory: string, lives: string): void {
-  for (const path of keepFiles(packDirectory)) {
-    const owner = readLock(path);
-    if (typeof owner === "object" && ownerLiveness(owner, lives) === "gone") {
-      discard(path);
-    }
-  }
+  for (const path of keepFiles(packDirectory)) if (isOrphaned(path, lives)) discard(path);
 }
 
 export const keepFiles = (packDirectory: string): string[] =>
@@ -29,10 +24,8 @@ export const keepFiles = (packDirectory: string): string[] =>
 /** Removes the quarantines whose `.keep` file names a dead process. */
 export function discardOrphans(objectsDirectory: string, lives: string): void {
   for (const directory of waiting(objectsDirectory)) {
-    const owners = keepFiles(`${directory}/pack`).map(readLock);
-    const isGone = (owner: ReturnType<typeof readLock>) =>
-      typeof owner === "object" && ownerLiveness(owner, lives) === "gone";
-    if (owners.length > 0 && owners.every(isGone)) {
+    const keeps = keepFiles(`${directory}/pack`);
+    if (keeps.length > 0 && keeps.every((path) => isOrphaned(path, lives))) {
       rmSync(directory, { recursive: true, force: true });
     }
   }

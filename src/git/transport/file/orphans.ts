@@ -15,16 +15,21 @@ const TRIES = 4;
 
 /** Removes the files of dead processes. It never throws: files that cannot be removed are left for the next push. */
 export function buryDead(commonDir: string, packDirectory: string, life: Life | null): void {
+  visitDeadLives(commonDir, (dead) => {
+    releaseOrphans(packDirectory, commonDir);
+    discardOrphans(dirname(packDirectory), commonDir);
+    for (const ended of dead) removeLocksOf(ended, commonDir, life);
+  });
+}
+
+/** Calls `work` with the markers of dead processes, if there are any. Never throws. */
+export function visitDeadLives(lives: string, work: (dead: readonly EndedLife[]) => void): void {
   let dead: EndedLife[] = [];
   try {
-    dead = endedLives(commonDir);
-    if (dead.length > 0) {
-      releaseOrphans(packDirectory, commonDir);
-      discardOrphans(dirname(packDirectory), commonDir);
-    }
-    for (const ended of dead) removeLocksOf(ended, commonDir, life);
+    dead = endedLives(lives);
+    if (dead.length > 0) work(dead);
   } catch {
-    // The next write will report a disk error.
+    // The next owner of a lock tries again, and the next write will report a disk error.
   } finally {
     for (const ended of dead) ended.leave();
   }

@@ -1,15 +1,11 @@
 /** One lock (ref-lock.ts) with a liveness marker of its own, so that its owner can be proved dead without a pid. */
 import { relative } from "node:path";
-import {
-  type EndedLife,
-  endedLives,
-  type Life,
-  showLife,
-} from "../../../platform/process/liveness.ts";
-import { removeLocksOf } from "./orphans.ts";
+import { showLife } from "../../../platform/process/liveness.ts";
+import { removeLocksOf, visitDeadLives } from "./orphans.ts";
 import {
   breakStaleLock,
   createLock,
+  type LivenessScope,
   type LockBase,
   newLockText,
   readLock,
@@ -37,17 +33,31 @@ export function takeSingleLock(
 ): SingleLock | null {
   const life = showLife(lives, (mode) => mode);
   life?.note([LOCKS_ONLY, relative(lives, path)]);
+  const lock = takeLock(path, { lives, life }, within);
+  if (lock === null) return null;
+  visitDeadLives(lives, (dead) => {
+    for (const ended of dead) if (ended.notes[0] === LOCKS_ONLY) removeLocksOf(ended, lives, life);
+  });
+  return lock;
+}
+
+/** Like {@link takeSingleLock}, with the caller's marker, if any. That ends with the lock. */
+export function takeLock(
+  path: string,
+  scope: LivenessScope | undefined,
+  within: LockBase | null = null,
+): SingleLock | null {
+  const life = scope?.life;
   const { text, nonce } = newLockText(life);
   let isTaken = false;
   try {
     while (createLock(path, text, within) === "exists") {
-      if (!breakStaleLock(path, { lives, life })) return null;
+      if (!breakStaleLock(path, scope)) return null;
     }
     isTaken = true;
   } finally {
     if (!isTaken) life?.end();
   }
-  removeDeadMarkers(lives, life);
   return {
     nonce,
     release() {
@@ -60,16 +70,4 @@ export function takeSingleLock(
       }
     },
   };
-}
-
-function removeDeadMarkers(lives: string, life: Life | null): void {
-  let dead: EndedLife[] = [];
-  try {
-    dead = endedLives(lives);
-    for (const ended of dead) if (ended.notes[0] === LOCKS_ONLY) removeLocksOf(ended, lives, life);
-  } catch {
-    // The next owner of a lock tries again.
-  } finally {
-    for (const ended of dead) ended.leave();
-  }
 }
