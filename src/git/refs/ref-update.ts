@@ -29,8 +29,15 @@ import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { makeBelow } from "../../platform/fs/make-below.ts";
 import { withPackedRefs } from "./packed-refs.ts";
 import { checkRefName, isPerWorktreeRef, isPseudoRef, isRefName } from "./ref-name.ts";
-import { listRefs, readRefUncached, type RefDirectories, refPath, resolveRef } from "./refs.ts";
-import { reflogPath, reflogTime } from "./reflog.ts";
+import {
+  listRefs,
+  pendingValue,
+  readRefUncached,
+  type RefDirectories,
+  refPath,
+  resolveRef,
+} from "./refs.ts";
+import { reflogPath, reflogTime, wantsReflog } from "./reflog.ts";
 import { hasTableLog, isInTable, stackOf } from "./reftable/read.ts";
 import { forgetStack, TABLES_LIST } from "./reftable/stack.ts";
 import { changeStack, peeledTag, type StackChange, stackSettings } from "./reftable/write.ts";
@@ -167,10 +174,6 @@ const baseOf = (home: RefDirectories, name: string) =>
     ? home.gitDir
     : home.commonDir;
 
-/** Where a ref's new value is written before it is renamed into place. */
-export const pendingValue = (path: string): string =>
-  `${dirname(path)}/.${basename(path)}.agentq.lock`;
-
 export function withLock(
   path: string,
   name: string,
@@ -293,14 +296,6 @@ function remove(home: RefDirectories, name: string): void {
   }
   const log = reflogPath(home, name);
   if (existsSync(log)) unlinkSync(log);
-}
-
-/** Whether git would create a reflog for this ref. */
-function wantsReflog(home: RefHome, name: string): boolean {
-  const setting = home.config.get("core.logAllRefUpdates");
-  if (setting?.toLowerCase() === "always") return true;
-  const on = setting === null ? !home.bare : home.config.getBoolean("core.logAllRefUpdates");
-  return Boolean(on) && (name === "HEAD" || /^refs\/(heads|remotes|notes)\//.test(name));
 }
 
 function appendReflog(home: RefHome, name: string, old: Oid | null, change: RefChange): void {

@@ -6,6 +6,7 @@ import { checkRefName, isPerWorktreeRef } from "./ref-name.ts";
 import type { RefDirectories } from "./refs.ts";
 import { readTableLog } from "./reftable/read.ts";
 import { isZeroOid, OID_PATTERN } from "../objects/object-format.ts";
+import type { GitConfig } from "../config/config.ts";
 
 export interface ReflogEntry {
   /** Null when the ref was created. */
@@ -56,4 +57,12 @@ function readLines(path: string): string[] {
 /** The current time as a reflog records it. It is in UTC, because looking up the local time zone takes about 10 ms. */
 export function reflogTime(): string {
   return `${Math.floor(Date.now() / 1000)} +0000`;
+}
+
+/** Whether git would create a reflog for this ref. */
+export function wantsReflog(home: { bare: boolean; config: GitConfig }, name: string): boolean {
+  const setting = home.config.get("core.logAllRefUpdates");
+  if (setting?.toLowerCase() === "always") return true;
+  const on = setting === null ? !home.bare : home.config.getBoolean("core.logAllRefUpdates");
+  return Boolean(on) && (name === "HEAD" || /^refs\/(heads|remotes|notes)\//.test(name));
 }

@@ -3,6 +3,7 @@
  * at the same time is never missed. reftable/ handles the reftable format.
  */
 import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { basename, dirname } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { type PackedRefs, withPackedRefs } from "./packed-refs.ts";
 import { checkRefName, isPerWorktreeRef, isPseudoRef, isRefName } from "./ref-name.ts";
@@ -45,13 +46,13 @@ const MAX_SYMBOLIC = 5;
 
 /** The file of a ref: in the worktree's own directory or in the common one. @throws `ref-name-invalid` */
 export function refPath(dirs: RefDirectories, name: string): string {
-  if (!(name.startsWith("refs/") ? isRefName(name) : isPseudoRef(name))) {
-    throw new AgentqError("ref-name-invalid", `${JSON.stringify(name)} is not a valid ref name.`, {
-      details: { ref: name },
-    });
-  }
+  if (!isPseudoRef(name)) checkRefName(name);
   return `${isPerWorktreeRef(name) ? dirs.gitDir : dirs.commonDir}/${name}`;
 }
+
+/** Where a ref's new value is written before it is renamed into place. */
+export const pendingValue = (path: string): string =>
+  `${dirname(path)}/.${basename(path)}.agentq.lock`;
 
 /** Reads one loose ref; null when there is no such file. @throws `repository-corrupt`, `io-error` */
 function readLooseRef(dirs: RefDirectories, name: string): RefValue | null {

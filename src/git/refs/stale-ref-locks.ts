@@ -3,7 +3,8 @@ import { readdirSync } from "node:fs";
 import { join } from "node:path";
 import { removeFile } from "../../platform/fs/remove-file.ts";
 import { isOrphaned } from "../transport/file/ref-lock.ts";
-import { pendingValue, withLock } from "./ref-update.ts";
+import { withLock } from "./ref-update.ts";
+import { pendingValue } from "./refs.ts";
 
 /** Removes the locks directly below `prefix` whose owners are known to be dead. Never throws. */
 export function removeStaleRefLocks(commonDir: string, prefix: string): void {

@@ -21,6 +21,7 @@ import { formatOf } from "../../objects/object-format.ts";
 import type { RefUpdate } from "../../types.ts";
 import type { PreparedRefs, RefHost } from "./ref-transaction.ts";
 import { cannot, discard, readText, withFile, writeAll } from "../../files.ts";
+import { pendingValue } from "../../refs/refs.ts";
 
 /** Removes a tree of empty directories. Returns false if it contains a file. @throws `io-error` */
 export function removeEmpty(path: string): boolean {
@@ -44,19 +45,13 @@ export const fileOf = ({ commonDir, refsDirectory }: RefHost, name: string) =>
     ? refsDirectory + name.slice("refs".length)
     : join(commonDir, name);
 
-const valuePath = (host: RefHost, ref: string) => {
-  const path = fileOf(host, ref);
-  const slash = path.lastIndexOf("/") + 1;
-  return `${path.slice(0, slash)}.${path.slice(slash)}.agentq.lock`;
-};
-
 export function preparedFiles(
   host: RefHost,
   targets: readonly RefUpdate[],
   release: () => void,
 ): PreparedRefs {
   const { commonDir } = host;
-  const values = targets.map(({ ref }) => valuePath(host, ref));
+  const values = targets.map(({ ref }) => pendingValue(fileOf(host, ref)));
   const open: number[] = [];
   let staged = false;
   let moved = 0;

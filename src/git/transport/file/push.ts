@@ -33,6 +33,7 @@ import { movedRefs, type PreparedRefs, prepareRefs, type RefHost } from "./ref-t
 import { hasUnreleased } from "./unreleased.ts";
 import { checkUpdates, vetPush } from "./vet.ts";
 import { formatOf } from "../../objects/object-format.ts";
+import { wantsReflog } from "../../refs/reflog.ts";
 
 const REFUSING_HOOKS = ["pre-receive", "update", "reference-transaction"];
 
@@ -203,19 +204,12 @@ function refHost(
   config: GitConfig,
   sharedMode: number,
 ): RefHost {
-  const setting = config.get("core.logAllRefUpdates")?.toLowerCase();
-  const always = setting === "always";
-  const some = always ||
-    (setting === undefined || setting === null
-      ? !origin.bare
-      : config.getBoolean("core.logAllRefUpdates") ?? false);
   return {
     commonDir: held.commonDir,
     refsDirectory: held.refsDirectory,
     sharedMode,
     ...held.refStorage === "reftable" && stackSettings(config),
-    logs: (ref) =>
-      always || (some && (ref === "HEAD" || /^refs\/(heads|remotes|notes)\//.test(ref))),
+    logs: (ref) => wantsReflog({ bare: origin.bare, config }, ref),
     identity: () => {
       const clean = (text: string | null) => text?.replace(/[<>\n\0]/g, "").trim();
       const name = clean(config.get("user.name")) || "agentq";
