@@ -15,13 +15,11 @@ import type { GitConfig } from "../../config/config.ts";
 import type { Repository } from "../../repository/repository.ts";
 import { hasHookFile, heldHooksDirectory, type HookHost, hooksDirectory } from "./hook-files.ts";
 
-export { hasHook, type HookHost } from "./hook-files.ts";
-
-export type HookOutcome =
-  | { readonly ran: false }
-  | { readonly ran: true; readonly ok: true; readonly output: string }
-  /** The hook exited with a nonzero status or could not be run. `problem` says which. */
-  | { readonly ran: true; readonly ok: false; readonly output: string; readonly problem: string };
+export interface HookOutcome {
+  readonly output: string;
+  /** Says that the hook exited with a nonzero status or could not be run. Null if it succeeded. */
+  readonly problem: string | null;
+}
 
 /** Output beyond this is dropped, so that a hook cannot fill our memory. */
 const MAX_OUTPUT = 1 << 20;
@@ -56,14 +54,15 @@ interface HookOptions {
 
 /**
  * Runs an event's configured hooks, then its hook file. As in git, all run even if one declines.
+ * @returns null if there is none
  * @throws the signal's reason if it is aborted, which kills the hook
  */
 export async function runHook(
   host: HookHost,
   event: string,
   options: HookOptions = {},
-): Promise<HookOutcome> {
-  const outcomes: Ran[] = [];
+): Promise<HookOutcome | null> {
+  const outcomes: HookOutcome[] = [];
   for (const { name, command } of host.configured?.filter((one) => one.event === event) ?? []) {
     const given = options.args ?? [];
     // An empty command succeeds in the shell, but git treats it as a missing program.
@@ -76,20 +75,18 @@ export async function runHook(
   if (hasHookFile(host, event)) {
     outcomes.push(await runProgram(host, event, join(host.hooksDir, event), options));
   }
-  const decisive = outcomes.find(({ ok }) => !ok) ?? outcomes[0];
-  if (decisive === undefined) return { ran: false };
-  return { ...decisive, output: outcomes.map(({ output }) => output).join("") };
+  if (outcomes.length === 0) return null;
+  const problem = outcomes.find(({ problem }) => problem !== null)?.problem ?? null;
+  return { problem, output: outcomes.map(({ output }) => output).join("") };
 }
-
-type Ran = Extract<HookOutcome, { ran: true }>;
 
 function runProgram(
   host: HookHost,
   name: string,
   path: string,
   options: HookOptions,
-): Promise<Ran> {
-  const refuse = (problem: string): Ran => ({ ran: true, ok: false, output: "", problem });
+): Promise<HookOutcome> {
+  const refuse = (problem: string): HookOutcome => ({ output: "", problem });
   const env = Object.fromEntries(
     Object.entries({
       ...process.env,
@@ -103,7 +100,7 @@ function runProgram(
   );
 
   const attempt = (program: string, args: readonly string[]) =>
-    new Promise<Ran | "no-format">((settle, reject) => {
+    new Promise<HookOutcome | "no-format">((settle, reject) => {
       const { signal } = options;
       if (signal?.aborted) return reject(abortReason(signal));
       let piped;
@@ -122,19 +119,17 @@ function runProgram(
       for (const stream of outputs) stream.on("data", take);
       const onAbort = () => child.kill("SIGKILL");
       signal?.addEventListener("abort", onAbort, { once: true });
-      const finish = (then: () => void) => {
-        signal?.removeEventListener("abort", onAbort);
-        then();
-      };
       const output = () => Buffer.concat(chunks).toString("utf8").slice(0, MAX_OUTPUT);
-      child.once("error", (cause) => finish(() => settle(notStarted(cause))));
-      const end = (code: number | null, killedBy: string | null) =>
-        finish(() => {
-          if (signal?.aborted) return reject(abortReason(signal));
-          if (code === 0) return settle({ ran: true, ok: true, output: output() });
-          const how = killedBy ? `was killed by ${killedBy}` : `declined (exit ${code})`;
-          settle({ ran: true, ok: false, output: output(), problem: `hook ${name} ${how}` });
-        });
+      child.once("error", (cause) => {
+        signal?.removeEventListener("abort", onAbort);
+        settle(notStarted(cause));
+      });
+      const end = (code: number | null, killedBy: string | null) => {
+        signal?.removeEventListener("abort", onAbort);
+        if (signal?.aborted) return reject(abortReason(signal));
+        const how = killedBy ? `was killed by ${killedBy}` : `declined (exit ${code})`;
+        settle({ output: output(), problem: code === 0 ? null : `hook ${name} ${how}` });
+      };
       child.once("exit", (code, killedBy) => {
         // The hook's last output may still be in the pipes. A background process can hold them open forever, so wait
         // only briefly, and do not let the pipes keep this process alive.
@@ -155,7 +150,7 @@ function runProgram(
       });
     });
 
-  function notStarted(cause: unknown): Ran | "no-format" {
+  function notStarted(cause: unknown): HookOutcome | "no-format" {
     const code = (cause as { code?: string }).code;
     if (code === "ENOEXEC") return "no-format";
     const why = code === "ENOENT" ? "its interpreter is missing" : String(code ?? cause);

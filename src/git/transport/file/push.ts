@@ -24,7 +24,7 @@ import type { Repository } from "../../repository/repository.ts";
 import { sharedBits, sharedRepositoryMode } from "../../repository/shared-repository.ts";
 import type { ObjectReader, PushOptions, PushOutcome, RefUpdate } from "../../types.ts";
 import { type HeldRepository, holdRepository, type Place } from "./hold.ts";
-import { hasHook, type HookHost, hookHost, type HookOutcome, runHook } from "./hooks.ts";
+import { hookHost, runHook } from "./hooks.ts";
 import { incomingObjects } from "./incoming.ts";
 import { releaseOrphans } from "./keep.ts";
 import { buryDead, endLife } from "./orphans.ts";
@@ -34,6 +34,7 @@ import { hasUnreleased } from "./unreleased.ts";
 import { checkUpdates, vetPush } from "./vet.ts";
 import { formatOf } from "../../objects/object-format.ts";
 import { wantsReflog } from "../../refs/reflog.ts";
+import { hasHook, type HookHost } from "./hook-files.ts";
 
 const REFUSING_HOOKS = ["pre-receive", "update", "reference-transaction"];
 
@@ -102,9 +103,9 @@ async function pushToHeld(
     request: { args?: readonly string[]; input?: string; env?: Readonly<Record<string, string>> },
   ): Promise<string | null> => {
     const outcome = await runHook(hooks, name, { ...request, signal: options.signal });
-    note(said, outcome);
+    said.push(outcome?.output ?? "");
     held.check();
-    return outcome.ran && !outcome.ok ? outcome.problem : null;
+    return outcome?.problem ?? null;
   };
 
   try {
@@ -142,7 +143,8 @@ async function pushToHeld(
       if (no) {
         prepared.release();
         prepared = null;
-        note(said, await runHook(hooks, "reference-transaction", { args: ["aborted"], input }));
+        const aborted = await runHook(hooks, "reference-transaction", { args: ["aborted"], input });
+        said.push(aborted?.output ?? "");
         return refuse(no);
       }
     }
@@ -221,10 +223,6 @@ function refHost(
 const lines = (updates: readonly RefUpdate[]) =>
   updates.map(({ ref, old, new: oid }) => `${old ?? formatOf(oid).zero} ${oid} ${ref}\n`).join("");
 
-function note(said: string[], outcome: HookOutcome): void {
-  if (outcome.ran) said.push(outcome.output);
-}
-
 /** Runs the notification hooks, whose exit status is ignored. Returns true if any ran. */
 async function runAfterHooks(hooks: HookHost, updates: readonly RefUpdate[]): Promise<boolean> {
   const input = lines(updates);
@@ -232,7 +230,7 @@ async function runAfterHooks(hooks: HookHost, updates: readonly RefUpdate[]): Pr
     await runHook(hooks, "reference-transaction", { args: ["committed"], input }),
     await runHook(hooks, "post-receive", { input }),
     await runHook(hooks, "post-update", { args: updates.map(({ ref }) => ref) }),
-  ].some(({ ran }) => ran);
+  ].some((outcome) => outcome !== null);
 }
 
 function lost(refs: readonly string[]): PushOutcome {
