@@ -5,7 +5,6 @@
 import { isAgentqError } from "../../../errors.ts";
 import { pktReader } from "../pkt-line.ts";
 import { isRedirect, retryTransient } from "../protocol/again.ts";
-import { AGENT } from "../protocol/agent.ts";
 import {
   type Advertisement,
   listedBy,
@@ -90,7 +89,6 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     get name() {
       return server.name;
     },
-    agent: AGENT,
     isStateless: true,
     describe: (signal) => uploadPack(false, signal),
     list: (signal) => uploadPack(true, signal),
@@ -111,7 +109,8 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
         }
       }, signal),
   };
-  const reading = readingOver(wire, options);
+  // `bringsFiles` is never true over HTTP, so it is not worth a request.
+  const { common, negotiates, bringsFiles: _, ...reading } = readingOver(wire, options);
   /** Ends the requests that nobody waits for, such as a response in which a hook is still printing. */
   const closing = new AbortController();
   const lingering = new Set([closing]);
@@ -120,10 +119,9 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     get name() {
       return server.name;
     },
-    agent: AGENT,
     refs: reading.refs,
-    common: reading.common,
-    negotiates: reading.negotiates,
+    common,
+    negotiates,
     async prepare(signal) {
       const advertisement = await receivePack(signal);
       const { capabilities } = advertisement;
@@ -168,13 +166,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
       // A failure is kept until `receivePack` has reported it, because a rejected login must not be repeated.
       receives.catch(() => {});
     },
-    refs: reading.refs,
-    objectFormat: reading.objectFormat,
-    readCommits: reading.readCommits,
-    offersFilters: reading.offersFilters,
-    fetchesByDepth: reading.fetchesByDepth,
-    filtersCommits: reading.filtersCommits,
-    fetch: reading.fetch,
+    ...reading,
     shallow: async (signal) => shallowBy(await receivePack(signal)),
     objects: () => null,
     sinceRateLimit: () => options.limiter.sinceRateLimit(),

@@ -1,20 +1,12 @@
 /** Finds commits that a server will not serve by id, by fetching its refs at increasing depths. */
 import { AgentqError } from "../../../errors.ts";
 import { createBoundedCache } from "../../objects/bounded-cache.ts";
-import { scanPack } from "../../pack/index-pack.ts";
 import type { Oid, RawObject } from "../../types.ts";
 import type { Advertisement } from "./advertisement.ts";
 import { aroundGaps, type Gap } from "./gaps.ts";
 import type { NearRefs } from "./near-refs.ts";
 import { canDeepen, type FetchRequest } from "./upload-pack.ts";
-import {
-  bringsFiles,
-  COMMITS_ONLY,
-  fetchPack,
-  type Listed,
-  scopes,
-  type UploadWire,
-} from "./upload-wire.ts";
+import { bringsFiles, type Listed, scanCommits, scopes, type UploadWire } from "./upload-wire.ts";
 
 /** The fetch depths that are tried before the whole history is requested. */
 const DEPTHS = [64, 512, 4096, 32_768];
@@ -37,8 +29,7 @@ export function behindRefs(wire: UploadWire, listed: Listed, near: NearRefs): Be
       const found = new Map<Oid, Uint8Array>();
       let beyond = 0;
       let isNear = false;
-      const take = (oid: Oid, { type, data }: RawObject) => {
-        if (type !== "commit") return;
+      const take = (oid: Oid, { data }: RawObject) => {
         if (isNear) near.learn(oid, data);
         // A walk continues near the commits found, so the rest of a long history must not evict them.
         if (found.size === wanted.size && (beyond += data.length) > CACHE_BYTES / 4) return;
@@ -48,20 +39,12 @@ export function behindRefs(wire: UploadWire, listed: Listed, near: NearRefs): Be
         if (wanted.has(oid)) found.set(oid, content);
       };
       async function brings(request: (used: Advertisement) => FetchRequest): Promise<boolean> {
-        await fetchPack(
-          wire,
-          "commits",
-          (used) => ({ ...request(used), filter: COMMITS_ONLY, thin: false }),
-          signal,
-          (pack, format) =>
-            scanPack(pack, { format, signal, from: wire.name, commitsOnly: true }, take),
-        );
+        await scanCommits(wire, request, signal, take);
         return found.size === wanted.size;
       }
       const server = await wire.describe(signal);
-      const { version, capabilities } = server;
       const isCostly = bringsFiles(wire, server);
-      const depths = [...canDeepen(version, capabilities) ? DEPTHS : [], undefined];
+      const depths = [...canDeepen(server) ? DEPTHS : [], undefined];
       let gap: Gap | undefined;
       for (const scope of await scopes(wire, listed, signal)) {
         const { isAll, head, tips } = scope;

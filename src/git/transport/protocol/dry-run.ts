@@ -32,7 +32,7 @@ export async function dryRunOver(
   const session = await wire.prepare(signal);
   const { capabilities } = session;
   const body = Buffer.concat([
-    pushCommands(updates, capabilities, wire.agent),
+    pushCommands(updates, capabilities),
     ...writePack(objects, [], { thin: false, format: advertisedFormat(capabilities, wire.name) }),
   ]);
   const reader = await session.send(body, { signal, onSent() {} });

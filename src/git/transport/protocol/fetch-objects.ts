@@ -134,7 +134,7 @@ export async function fetchObjects(
   const server = await wire.describe(signal);
   const isOld = server.version !== 2;
   // Omit only objects that can be fetched by id later.
-  if (filter && givesAny(server) && canFilter(server.version, server.capabilities)) {
+  if (filter && givesAny(server) && canFilter(server)) {
     // Only in a thin pack does git leave out the trees of haves that are not parents of what it sends. It would
     // leave out their blobs too, so a request for blobs must not be thin.
     const thin = !promisor || deepen || children.length > 0;

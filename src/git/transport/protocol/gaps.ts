@@ -7,18 +7,10 @@
  */
 import { isAgentqError } from "../../../errors.ts";
 import { parseCommitLinks } from "../../objects/commit.ts";
-import { scanPack } from "../../pack/index-pack.ts";
 import type { Oid, RawObject } from "../../types.ts";
 import { shallowBy } from "./advertisement.ts";
 import { canDeepen } from "./upload-pack.ts";
-import {
-  COMMITS_ONLY,
-  fetchPack,
-  givesAny,
-  heldByServer,
-  type Scope,
-  type UploadWire,
-} from "./upload-wire.ts";
+import { givesAny, heldByServer, scanCommits, type Scope, type UploadWire } from "./upload-wire.ts";
 import { isTemporaryMessage } from "./again.ts";
 
 /** A commit whose parent `absent` is missing on the server. */
@@ -67,7 +59,7 @@ async function confirmed(wire: UploadWire, gaps: readonly Gap[], signal?: AbortS
 
 async function nearestGaps(wire: UploadWire, scope: Scope, signal?: AbortSignal): Promise<Gap[]> {
   const server = await wire.describe(signal);
-  if (givesAny(server) || !canDeepen(server.version, server.capabilities)) return [];
+  if (givesAny(server) || !canDeepen(server)) return [];
   let [works, fails, count] = [0, Infinity, 0];
   while (works + 1 < fails) {
     const depth = fails === Infinity ? 2 * works || 1 : (works + fails) >> 1;
@@ -102,19 +94,11 @@ async function parentsWithin(
   signal?: AbortSignal,
 ): Promise<Map<Oid, readonly Oid[]> | null> {
   const commits = new Map<Oid, readonly Oid[]>();
-  const take = (oid: Oid, { type, data }: RawObject) => {
-    if (type === "commit") commits.set(oid, parseCommitLinks(data, oid).parents);
-  };
+  const take = (oid: Oid, { data }: RawObject) =>
+    commits.set(oid, parseCommitLinks(data, oid).parents);
   const haves = head === undefined ? [] : [head];
   try {
-    await fetchPack(
-      wire,
-      "commits",
-      (used) => ({ wants: tips(used), haves, depth, filter: COMMITS_ONLY, thin: false }),
-      signal,
-      (pack, format) =>
-        scanPack(pack, { format, signal, from: wire.name, commitsOnly: true }, take),
-    );
+    await scanCommits(wire, (used) => ({ wants: tips(used), haves, depth }), signal, take);
     return commits;
   } catch (error) {
     if (mayBeGap(error)) return null;

@@ -10,18 +10,11 @@ import { withoutCopied } from "../../history/copied-objects.ts";
 import { enumerate, type Enumerated } from "../../history/enumerate.ts";
 import { withoutMoved } from "../../history/moved-objects.ts";
 import { peel } from "../../objects/tag.ts";
-import type { Tips } from "./reading.ts";
+import type { Reading, Tips } from "./reading.ts";
 import { refuseUnsendable } from "../../objects/missing-blobs.ts";
 import { writePack } from "../../pack/pack-write.ts";
 import { pktLine, type PktReader } from "../pkt-line.ts";
-import type {
-  ObjectReader,
-  Oid,
-  PushOptions,
-  PushOutcome,
-  RefSnapshot,
-  RefUpdate,
-} from "../../types.ts";
+import type { ObjectReader, Oid, PushOptions, PushOutcome, RefUpdate } from "../../types.ts";
 import { afterSending, refusedOrLost } from "./push-outcome.ts";
 import {
   assertNoneSkipped,
@@ -48,14 +41,8 @@ export interface PushSession {
   leave(): void;
 }
 
-export interface PushWire {
+export interface PushWire extends Pick<Reading, "refs" | "common" | "negotiates"> {
   readonly name: string;
-  readonly agent: string;
-  refs(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot>;
-  /** Which of the clone's commits, and of `near`, the server has. */
-  common(near: readonly Oid[], signal?: AbortSignal): Promise<readonly Oid[]>;
-  /** False if `common` cannot ask this server. */
-  negotiates?(signal?: AbortSignal): Promise<boolean>;
   /** @throws `atomic-unsupported` or any connection error */
   prepare(signal?: AbortSignal): Promise<PushSession>;
 }
@@ -107,7 +94,7 @@ export async function pushOver(
   );
   const again = new Set([branches, tags, peeled, others].flat().filter((oid) => pushed.has(oid)));
   haves.push(...again);
-  const commands = pushCommands(updates, capabilities, wire.agent);
+  const commands = pushCommands(updates, capabilities);
   const thin = !capabilities.has("no-thin");
 
   /** Asks the server which of the commits it has. */
@@ -144,7 +131,7 @@ export async function pushOver(
     } catch (error) {
       const shallow = options.shallow?.filter((oid) => objects.has(oid)) ?? [];
       if (!isAgentqError(error, "object-missing") || shallow.length === 0) throw error;
-      if (await wire.negotiates?.(signal) !== false) throw error;
+      if (await wire.negotiates(signal)) throw error;
       return requestWithout(common, shallow);
     }
   }

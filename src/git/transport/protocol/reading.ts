@@ -82,7 +82,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
       ? await wire.ask(
         "list",
         advertisement,
-        (version2) => lsRefsRequest(prefixes, version2.capabilities, wire.agent),
+        (version2) => lsRefsRequest(prefixes, version2.capabilities),
         (reader, { capabilities }) =>
           readLsRefs(reader, wire.name, advertisedFormat(capabilities, wire.name)),
         signal,
@@ -158,12 +158,11 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     if (lacking().length === 0) return found;
     const tips = await offered(wire, signal);
     const advertisement = await wire.describe(signal);
-    const { version, capabilities } = advertisement;
     // Without a filter, prefetched commits would bring all their files.
-    const prefetch = canFilter(version, capabilities) ? generations : 1;
+    const prefetch = canFilter(advertisement) ? generations : 1;
     const isWalk = !givesAny(advertisement) && tips === null && ++reads > MAX_CHECKED_READS;
     // Without a depth, a commit brings its whole history, which only a search can handle.
-    const byName = givesAny(advertisement) || canDeepen(version, capabilities) && !isWalk;
+    const byName = givesAny(advertisement) || canDeepen(advertisement) && !isWalk;
     const named = byName ? lacking().filter((oid) => tips?.has(oid) ?? true) : [];
     for (let at = 0; at < named.length; at += BATCH) {
       await readSome(named.slice(at, at + BATCH), prefetch, found, signal);
@@ -204,13 +203,13 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
   }
 
   async function offersFilters(signal?: AbortSignal): Promise<boolean> {
-    const { version, capabilities } = await wire.describe(signal);
-    return version === 2 && canFilter(version, capabilities);
+    const server = await wire.describe(signal);
+    return server.version === 2 && canFilter(server);
   }
 
   async function fetchesByDepth(signal?: AbortSignal): Promise<boolean> {
     const server = await wire.describe(signal);
-    return givesCommits(wire, server) && canDeepen(server.version, server.capabilities);
+    return givesCommits(wire, server) && canDeepen(server);
   }
 
   const filtersCommits = async (signal?: AbortSignal) =>
@@ -226,10 +225,7 @@ export function readingOver(wire: UploadWire, options: ReadingOptions): Reading 
     bringsFiles: async (signal) => bringsFiles(wire, await wire.offer(signal)),
     fetch,
     common,
-    async negotiates(signal) {
-      const { version, capabilities } = await wire.describe(signal);
-      return canNegotiate(version, capabilities);
-    },
+    negotiates: async (signal) => canNegotiate(await wire.describe(signal)),
   };
 }
 

@@ -22,6 +22,7 @@ import type { RefUpdate } from "../../types.ts";
 import { broken, errPacketError, formatCapability, listLimit } from "./advertisement.ts";
 import { contentionOf } from "./contention.ts";
 import { formatOf } from "../../objects/object-format.ts";
+import { AGENT } from "./agent.ts";
 
 type Capabilities = ReadonlyMap<string, string>;
 
@@ -91,18 +92,14 @@ export function assertNoneSkipped(report: PushReport, from: string): void {
 }
 
 /** Encodes a push's commands, in the order in which the refs must move. The pack follows them. */
-export function pushCommands(
-  updates: readonly RefUpdate[],
-  capabilities: Capabilities,
-  agent: string,
-): Buffer {
+export function pushCommands(updates: readonly RefUpdate[], capabilities: Capabilities): Buffer {
   const words = [
     capabilities.has("report-status-v2") ? "report-status-v2" : "report-status",
     "atomic",
   ];
   if (capabilities.has("side-band-64k")) words.push("side-band-64k");
   words.push(...formatCapability(capabilities));
-  if (capabilities.has("agent")) words.push(`agent=${agent}`);
+  if (capabilities.has("agent")) words.push(`agent=${AGENT}`);
   return Buffer.concat([
     ...updates.map(({ ref, old, new: oid }, i) =>
       pktLine(`${old ?? formatOf(oid).zero} ${oid} ${ref}${i === 0 ? `\0 ${words.join(" ")}` : ""}`)

@@ -6,8 +6,15 @@ import { Buffer } from "node:buffer";
 import { isOid } from "../../objects/oid.ts";
 import { cutOff, DELIM, FLUSH, pktLine, type PktReader, pktText, sideband } from "../pkt-line.ts";
 import type { ObjectFormat, Oid, RefSnapshot } from "../../types.ts";
-import { broken, errPacketError, formatCapability, listLimit } from "./advertisement.ts";
+import {
+  type Advertisement,
+  broken,
+  errPacketError,
+  formatCapability,
+  listLimit,
+} from "./advertisement.ts";
 import { OID_PATTERN, SHA1 } from "../../objects/object-format.ts";
+import { AGENT } from "./agent.ts";
 
 type Capabilities = ReadonlyMap<string, string>;
 
@@ -27,24 +34,20 @@ export interface FetchRequest {
 /** More haves than this rarely help. */
 const MAX_HAVES = 1024;
 
-function command(name: string, capabilities: Capabilities, agent: string): Buffer[] {
+function command(name: string, capabilities: Capabilities): Buffer[] {
   return [
     pktLine(`command=${name}\n`),
-    pktLine(`agent=${agent}\n`),
+    pktLine(`agent=${AGENT}\n`),
     ...formatCapability(capabilities).map((word) => pktLine(`${word}\n`)),
     DELIM,
   ];
 }
 
 /** Protocol 2: HEAD and the refs that begin with one of the prefixes. */
-export function lsRefsRequest(
-  prefixes: readonly string[],
-  capabilities: Capabilities,
-  agent: string,
-): Buffer {
+export function lsRefsRequest(prefixes: readonly string[], capabilities: Capabilities): Buffer {
   const unborn = (capabilities.get("ls-refs") ?? "").split(" ").includes("unborn");
   return Buffer.concat([
-    ...command("ls-refs", capabilities, agent),
+    ...command("ls-refs", capabilities),
     pktLine("symrefs\n"),
     ...(unborn ? [pktLine("unborn\n")] : []),
     pktLine("ref-prefix HEAD\n"),
@@ -79,37 +82,32 @@ export async function readLsRefs(
   }
 }
 
-function fetchesWith(feature: string, version: number, capabilities: Capabilities): boolean {
+function fetchesWith(feature: string, { version, capabilities }: Advertisement): boolean {
   return version === 2
     ? (capabilities.get("fetch") ?? "").split(" ").includes(feature)
     : capabilities.has(feature);
 }
 
 /** Whether the server supports object filters. */
-export function canFilter(version: number, capabilities: Capabilities): boolean {
-  return fetchesWith("filter", version, capabilities);
+export function canFilter(server: Advertisement): boolean {
+  return fetchesWith("filter", server);
 }
 
 /** Whether the server supports shallow fetches. */
-export function canDeepen(version: number, capabilities: Capabilities): boolean {
-  return fetchesWith("shallow", version, capabilities);
+export function canDeepen(server: Advertisement): boolean {
+  return fetchesWith("shallow", server);
 }
 
-export function fetchRequest(
-  version: number,
-  request: FetchRequest,
-  capabilities: Capabilities,
-  agent: string,
-): Buffer {
+export function fetchRequest(server: Advertisement, request: FetchRequest): Buffer {
+  const { version, capabilities } = server;
   const haves = request.haves.slice(0, MAX_HAVES).map((oid) => pktLine(`have ${oid}\n`));
   const shallow = (request.shallow ?? []).map((oid) => pktLine(`shallow ${oid}\n`));
-  const depth = canDeepen(version, capabilities) ? request.depth : undefined;
-  const filter = canFilter(version, capabilities) &&
-    request.filter;
+  const depth = canDeepen(server) ? request.depth : undefined;
+  const filter = canFilter(server) && request.filter;
   const isAllowed = (word: string) => word !== "thin-pack" || request.thin !== false;
   if (version === 2) {
     return Buffer.concat([
-      ...command("fetch", capabilities, agent),
+      ...command("fetch", capabilities),
       ...["thin-pack", "no-progress", "ofs-delta"].filter(isAllowed)
         .map((word) => pktLine(`${word}\n`)),
       ...request.wants.map((oid) => pktLine(`want ${oid}\n`)),
@@ -126,7 +124,7 @@ export function fetchRequest(
     .concat(depth === undefined && shallow.length === 0 ? [] : ["shallow"])
     .concat(filter ? ["filter"] : [])
     .filter((word) => capabilities.has(word) && isAllowed(word));
-  if (capabilities.has("agent")) wanted.push(`agent=${agent}`);
+  if (capabilities.has("agent")) wanted.push(`agent=${AGENT}`);
   return Buffer.concat([
     ...request.wants.map((oid, i) =>
       pktLine(`want ${oid}${i === 0 ? ` ${wanted.join(" ")}` : ""}\n`)
@@ -141,10 +139,8 @@ export function fetchRequest(
 }
 
 /** Whether the server can report which commits it has, without sending a pack. */
-export function canNegotiate(version: number, capabilities: Capabilities): boolean {
-  return version === 2
-    ? (capabilities.get("fetch") ?? "").split(" ").includes("wait-for-done")
-    : capabilities.has("multi_ack_detailed");
+export function canNegotiate(server: Advertisement): boolean {
+  return fetchesWith(server.version === 2 ? "wait-for-done" : "multi_ack_detailed", server);
 }
 
 /**
@@ -152,22 +148,20 @@ export function canNegotiate(version: number, capabilities: Capabilities): boole
  * pack is sent, because the request has no `done`.
  */
 export function negotiationRequest(
-  version: number,
+  { version, capabilities }: Advertisement,
   want: Oid,
   haves: readonly Oid[],
-  capabilities: Capabilities,
-  agent: string,
 ): Buffer {
   const asked = haves.slice(0, MAX_HAVES).map((oid) => pktLine(`have ${oid}\n`));
   if (version === 2) {
     return Buffer.concat([
-      ...command("fetch", capabilities, agent),
+      ...command("fetch", capabilities),
       pktLine("wait-for-done\n"),
       ...asked,
       FLUSH,
     ]);
   }
-  const words = ["multi_ack_detailed", ...capabilities.has("agent") ? [`agent=${agent}`] : []];
+  const words = ["multi_ack_detailed", ...capabilities.has("agent") ? [`agent=${AGENT}`] : []];
   return Buffer.concat([pktLine(`want ${want} ${words.join(" ")}\n`), FLUSH, ...asked, FLUSH]);
 }
 

@@ -19,6 +19,8 @@ import {
   readNegotiation,
 } from "./upload-pack.ts";
 import { isTemporaryMessage } from "./again.ts";
+import { scanPack } from "../../pack/index-pack.ts";
+import type { OnObject } from "../../pack/pack-resolve.ts";
 
 /** The kind of a request to git-upload-pack. Only some may follow others on one connection. */
 export type Asking = "list" | "commits" | "objects" | "shallow";
@@ -27,7 +29,6 @@ export type Asking = "list" | "commits" | "objects" | "shallow";
 export interface UploadWire {
   /** The server's name in messages. */
   readonly name: string;
-  readonly agent: string;
   /** Whether a new server process handles each request, as over HTTP. */
   readonly isStateless?: boolean;
   /** The server's capabilities, possibly cached. */
@@ -72,7 +73,7 @@ export const givesAny = ({ version, capabilities }: Advertisement) =>
 
 /** Whether older commits can only be fetched with their files: protocol 0 over a stream, with git's defaults. */
 export const bringsFiles = (wire: UploadWire, server: Advertisement) =>
-  !wire.isStateless && !givesAny(server) && !canFilter(server.version, server.capabilities);
+  !wire.isStateless && !givesAny(server) && !canFilter(server);
 
 /** Over HTTP, git serves reachable commits without advertising that, because a ref may move between two requests. */
 export const givesCommits = (wire: UploadWire, server: Advertisement): boolean =>
@@ -124,17 +125,16 @@ export async function heldByServer(
   signal?: AbortSignal,
 ): Promise<Oid[] | null> {
   const advertisement = await wire.describe(signal);
-  if (!canNegotiate(advertisement.version, advertisement.capabilities)) return null;
+  if (!canNegotiate(advertisement)) return null;
   if (haves.length === 0) return [];
-  const { agent, name } = wire;
   const wanted = (one: Advertisement) =>
     one.version === 2 ? "" : [...one.snapshot.refs.values()][0];
   if (wanted(advertisement) === undefined) return null;
   return await wire.ask(
     "objects",
     advertisement,
-    (used) => negotiationRequest(used.version, wanted(used) ?? "", haves, used.capabilities, agent),
-    (reader, { version }) => readNegotiation(version, reader, name),
+    (used) => negotiationRequest(used, wanted(used) ?? "", haves),
+    (reader, { version }) => readNegotiation(version, reader, wire.name),
     signal,
   );
 }
@@ -156,7 +156,7 @@ export async function fetchPack<T>(
         (used) => {
           const asked = request(used);
           filter = usableFilter(wire, asked.filter);
-          return fetchRequest(used.version, { ...asked, filter }, used.capabilities, wire.agent);
+          return fetchRequest(used, { ...asked, filter });
         },
         (reader, { version, capabilities }) =>
           take(
@@ -170,6 +170,22 @@ export async function fetchPack<T>(
       if (!filter || !refusal || !noteRejected(wire, filter, refusal)) throw error;
     }
   }
+}
+
+/** Fetches only commits, as far as the server allows that, and passes each to `take` without storing it. */
+export function scanCommits(
+  wire: UploadWire,
+  request: (used: Advertisement) => FetchRequest,
+  signal: AbortSignal | undefined,
+  take: OnObject,
+): Promise<void> {
+  return fetchPack(
+    wire,
+    "commits",
+    (used) => ({ ...request(used), filter: COMMITS_ONLY, thin: false }),
+    signal,
+    (pack, format) => scanPack(pack, { format, signal, from: wire.name, commitsOnly: true }, take),
+  );
 }
 
 export const COMMITS_ONLY = "tree:0";

@@ -2,9 +2,8 @@
 import { isAgentqError } from "../../../errors.ts";
 import type { PktReader } from "../pkt-line.ts";
 import { type Advertisement, listedBy, shallowBy } from "../protocol/advertisement.ts";
-import { AGENT } from "../protocol/agent.ts";
 import { dryRunOver } from "../protocol/dry-run.ts";
-import { pushOver } from "../protocol/push.ts";
+import { pushOver, type PushWire } from "../protocol/push.ts";
 import { type ReadingOptions, readingOver, tipsOf } from "../protocol/reading.ts";
 import { checkPushCapabilities } from "../protocol/receive-pack.ts";
 import { hiddenFromReaders, pushShown, type ShownWire } from "../protocol/shown.ts";
@@ -32,8 +31,8 @@ export function openStreamOrigin(
   options: StreamOriginOptions,
 ): Origin {
   const { limits } = options;
-  const uploads = uploadsOver(dial, AGENT, limits);
-  const reading = readingOver(uploads, options);
+  const uploads = uploadsOver(dial, limits);
+  const { common, negotiates, ...reading } = readingOver(uploads, options);
   const pushing = new Set<Session>();
   /** Connections whose push has finished while a hook is still running. */
   const lingering = new Set<Session>();
@@ -84,20 +83,16 @@ export function openStreamOrigin(
     }
   }
 
-  const wire = (session: Session) => ({
+  const wire = (session: Session): PushWire => ({
     name: dial.name,
-    agent: AGENT,
     refs: reading.refs,
-    common: reading.common,
-    negotiates: reading.negotiates,
+    common,
+    negotiates,
     prepare: () =>
       Promise.resolve({
         capabilities: session.advertisement.capabilities,
         tips: tipsOf(session.advertisement),
-        send: (
-          body: Uint8Array | (() => Iterable<Uint8Array>),
-          { onSent }: { onSent: () => void },
-        ) => send(session, body, onSent),
+        send: (body, { onSent }) => send(session, body, onSent),
         leave: () => void lingering.add(session),
       }),
   });
@@ -111,14 +106,7 @@ export function openStreamOrigin(
   return {
     kind: dial.kind,
     url: printable,
-    refs: reading.refs,
-    objectFormat: reading.objectFormat,
-    readCommits: reading.readCommits,
-    offersFilters: reading.offersFilters,
-    fetchesByDepth: reading.fetchesByDepth,
-    filtersCommits: reading.filtersCommits,
-    bringsFiles: reading.bringsFiles,
-    fetch: reading.fetch,
+    ...reading,
     shallow: async (signal) => shallow ??= shallowBy(await advertise(signal)),
     objects: () => null,
     sinceRateLimit: () => limits.limiter.sinceRateLimit(),

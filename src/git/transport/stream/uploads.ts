@@ -26,11 +26,7 @@ export interface Uploads extends UploadWire {
   close(): void;
 }
 
-export function uploadsOver(
-  dial: Dial,
-  agent: string,
-  limits: SessionLimits,
-): Uploads {
+export function uploadsOver(dial: Dial, limits: SessionLimits): Uploads {
   let held: Session | null = null;
   let holding: ReturnType<typeof setTimeout> | undefined;
   let known: Advertisement | null = null;
@@ -106,7 +102,6 @@ export function uploadsOver(
 
   return {
     name: dial.name,
-    agent,
     async describe(signal) {
       return known ?? await look(signal);
     },
