@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import { randomBytes } from "node:crypto";
 import { Duplex } from "node:stream";
 import { test } from "node:test";
-import { type Channel, pipe } from "../../src/git/transport/stream/channel.ts";
+import { openPipe } from "../../src/git/transport/pipe.ts";
 
 const limits = { connectMs: 60_000, idleMs: 60_000, totalMs: 60_000 };
 
@@ -25,7 +25,10 @@ test("over ssh and git://, a large write is sent in chunks, and each resets the 
     return real(work, ms);
   }) as typeof setTimeout;
   try {
-    await pipe({ readable: link, writable: link } as Channel, "there", limits, limits.idleMs).write(
+    await openPipe({ readable: link, writable: link }, "there", {
+      ...limits,
+      firstMs: limits.idleMs,
+    }).write(
       data,
     );
   } finally {

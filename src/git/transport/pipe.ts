@@ -17,18 +17,23 @@ export interface Pipe {
   destroy(error?: Error): void;
 }
 
-export interface PipeOptions {
+/** The two directions of a connection. */
+export interface Streams {
+  /** Only the pipe may listen for data. An earlier listener would take the first bytes. */
   readonly readable: Readable;
   readonly writable: Writable;
+  /** The hint for when no byte arrives and the server may not be at fault. */
+  readonly unansweredHint?: string;
+  /** Closes the connection immediately. */
   destroy(): void;
-  /** The server's name in messages. */
-  readonly name: string;
+}
+
+/** In milliseconds. */
+export interface PipeLimits {
   /** The time in which a byte must be sent or received. */
   readonly idleMs: number;
-  /** Replaces `idleMs` until the first byte arrives. Null means no limit. */
-  readonly firstMs?: number | null;
-  /** The hint for a timeout before the first byte. */
-  readonly unansweredHint?: string | undefined;
+  /** Replaces `idleMs` until the first byte arrives. Null means no limit, because a person may be typing a passphrase. */
+  readonly firstMs: number | null;
 }
 
 /** Reading pauses when this many bytes are unread. */
@@ -36,8 +41,9 @@ const HIGH_WATER = 1024 * 1024;
 /** A write shows progress only when it completes, so large ones are split. Otherwise a slow link would time out. */
 export const PIECE_BYTES = 64 * 1024;
 
-export function openPipe(options: PipeOptions): Pipe {
-  const { readable, writable, name, idleMs, firstMs } = options;
+/** @param name the server's name in messages */
+export function openPipe(streams: Streams, name: string, { idleMs, firstMs }: PipeLimits): Pipe {
+  const { readable, writable } = streams;
   const chunks: Buffer[] = [];
   let queued = 0;
   let received = 0;
@@ -56,12 +62,12 @@ export function openPipe(options: PipeOptions): Pipe {
 
   function startTimer(): void {
     clearTimeout(timer);
-    const isFirst = received === 0 && firstMs !== undefined;
+    const isFirst = received === 0;
     const ms = isFirst ? firstMs : idleMs;
     if (waiting === 0 || ms === null) return;
     timer = setTimeout(() => {
       const what = `${isFirst ? "has not answered in" : "has been silent for"} ${ms / 1000} s`;
-      const hint = isFirst ? options.unansweredHint : undefined;
+      const hint = isFirst ? streams.unansweredHint : undefined;
       destroy(new AgentqError("origin-timeout", `${name} ${what}.`, { hint }));
     }, ms);
   }
@@ -77,7 +83,7 @@ export function openPipe(options: PipeOptions): Pipe {
     failure ??= error ?? null;
     ended = broken = true;
     clearTimeout(timer);
-    options.destroy();
+    streams.destroy();
     notify();
   }
 

@@ -25,7 +25,6 @@ export function daemonDial(url: URL, name: string, limits: { connectMs: number }
   return {
     kind: "git",
     name,
-    insists: false,
     async open(service, version2, signal) {
       const socket = await connectTcp(host, port, name, { ...limits, signal });
       socket.setNoDelay(true);

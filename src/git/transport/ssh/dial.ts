@@ -4,19 +4,13 @@
  */
 import { isatty } from "node:tty";
 import { AgentqError } from "../../../errors.ts";
-import type { GitConfig } from "../../config/config.ts";
 import type { Dial, Service, Version2 } from "../stream/channel.ts";
 import { remoteQuote, sshProgram, type SshTarget } from "./command.ts";
-import { systemSshDial } from "./system.ts";
+import { systemSshDial, type SystemSshOptions } from "./system.ts";
 
-export interface SshDialOptions {
-  readonly config: GitConfig;
-  readonly env: Readonly<Record<string, string | undefined>>;
+export interface SshDialOptions extends Omit<SystemSshOptions, "interactive" | "remoteCommand"> {
   /** The remote's name, for `remote.<name>.uploadpack` and `.receivepack`, or null if a URL was given. */
   readonly remote: string | null;
-  /** The base of relative paths, and the working directory of programs. */
-  readonly base: string;
-  readonly connectMs: number;
 }
 
 export interface SshDial extends Dial {
@@ -42,14 +36,7 @@ export function sshDial(
   const program = sshProgram(config, env, base);
   const interactive = program !== null && isatty(0) && env.GIT_TERMINAL_PROMPT !== "0";
   if (program !== null) {
-    const system = systemSshDial(program, target, name, {
-      config,
-      env,
-      base,
-      connectMs: options.connectMs,
-      interactive,
-      remoteCommand,
-    });
+    const system = systemSshDial(program, target, name, { ...options, interactive, remoteCommand });
     return { ...system, interactive };
   }
   // The embedded client is large, so it is loaded on first use.
@@ -57,11 +44,10 @@ export function sshDial(
   return {
     kind: "ssh",
     name,
-    insists: true,
     interactive: false,
     async open(service, version2, signal) {
       embedded ??= import("./embedded.ts").then(({ embeddedSshDial }) =>
-        embeddedSshDial(target, name, { env, base, connectMs: options.connectMs, remoteCommand })
+        embeddedSshDial(target, name, { ...options, remoteCommand })
       );
       return await (await embedded).open(service, version2, signal);
     },

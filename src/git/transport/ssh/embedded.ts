@@ -6,14 +6,7 @@ import { Buffer } from "node:buffer";
 import { homedir, userInfo } from "node:os";
 import { AgentqError } from "../../../errors.ts";
 import { nameOfUser } from "../../../platform/process/users.ts";
-import {
-  type Channel,
-  type Dial,
-  EXPLAIN_MS,
-  keepTail,
-  type Service,
-  type Version2,
-} from "../stream/channel.ts";
+import { type Channel, type Dial, EXPLAIN_MS, keepTail } from "../stream/channel.ts";
 import type { SshTarget } from "./command.ts";
 import {
   hostKeyChanged,
@@ -31,14 +24,9 @@ import { type ExecStream, type LoginClient, loginsOf } from "./logins.ts";
 import { checkHostKey, keyType, readKnownHosts, type Verdict } from "./known-hosts.ts";
 import { whyUnreachable } from "../unreachable.ts";
 import { createHash } from "../../../platform/hash.ts";
+import type { SystemSshOptions } from "./system.ts";
 
-export interface EmbeddedSshOptions {
-  readonly env: Readonly<Record<string, string | undefined>>;
-  /** The base of relative paths. */
-  readonly base: string;
-  readonly connectMs: number;
-  readonly remoteCommand: (service: Service, version2: Version2) => string;
-}
+export type EmbeddedSshOptions = Omit<SystemSshOptions, "config" | "interactive">;
 
 /** The part of the `ssh2` package that is used here. */
 interface Client extends LoginClient {
@@ -70,7 +58,6 @@ export async function embeddedSshDial(
   return {
     kind: "ssh",
     name,
-    insists: true,
     async open(service, version2, signal) {
       const command = options.remoteCommand(service, version2);
       const env: Record<string, string> = version2 === "offer" ? { GIT_PROTOCOL: "version=2" } : {};

@@ -7,17 +7,12 @@
  */
 import { AgentqError } from "../../../errors.ts";
 import { isRateLimit, temporaryRefusal } from "../protocol/rate-limit.ts";
+import type { ChildEnd } from "../stream/child.ts";
 
-export interface SshEnd {
-  /** The exit status of ssh, or null if a signal ended it. */
-  readonly exit: number | null;
-  readonly killedBy: string | null;
-  readonly stderr: string;
+export interface SshEnd extends Omit<ChildEnd, "failure"> {
   readonly name: string;
   /** The command that ssh was asked to run on the server. */
   readonly command: string;
-  /** Whether the other side began to speak git's protocol. */
-  readonly opened: boolean;
 }
 
 const CHECK_AGENT =

@@ -45,7 +45,6 @@ export function systemSshDial(
   return {
     kind: "ssh",
     name,
-    insists: true,
     async open(service, version2, signal) {
       const kind = await (variant ??= sshVariant(program, target, config, env, base));
       throwIfAborted(signal);

@@ -1,20 +1,15 @@
 /** A channel is a pair of streams to one git service, over ssh or git://. */
 import { Buffer } from "node:buffer";
-import type { Readable, Writable } from "node:stream";
+import type { Readable } from "node:stream";
 import type { AgentqError } from "../../../errors.ts";
-import { openPipe, type Pipe } from "../pipe.ts";
+import type { Streams } from "../pipe.ts";
 
 export type Service = "git-upload-pack" | "git-receive-pack";
 
 /** Whether to offer protocol 2 as git does, force it on a server that drops the offer, or not use it. */
 export type Version2 = "offer" | "insist" | "no";
 
-export interface Channel {
-  /** Only `pipe` may listen for data. An earlier listener would take the first bytes. */
-  readonly readable: Readable;
-  readonly writable: Writable;
-  /** The hint for when no byte arrives and the server may not be at fault. */
-  readonly unansweredHint?: string;
+export interface Channel extends Streams {
   /**
    * Explains why the channel ended. It waits briefly for the exit status and last output.
    * @param opened whether the other side began to speak git's protocol
@@ -24,8 +19,6 @@ export interface Channel {
   said(): string;
   /** Closes the channel gracefully, or by force if the other side does not finish. */
   finish(): void;
-  /** Closes the channel immediately. */
-  destroy(): void;
 }
 
 /** How long {@link Channel.explain} waits for an exiting program's output. */
@@ -33,35 +26,14 @@ export const EXPLAIN_MS = 10_000;
 
 /** Opens a connection to one service of one repository. */
 export interface Dial {
-  readonly kind: "ssh" | "git" | "file";
+  /** Only ssh can force protocol 2 (see {@link Version2}). */
+  readonly kind: "ssh" | "git";
   /** The server's name in messages: its URL without secrets. */
   readonly name: string;
-  /** Whether the transport can force protocol 2 (see {@link Version2}). */
-  readonly insists: boolean;
   /** @throws `origin-unreachable`, `origin-timeout` or an error specific to the transport */
   open(service: Service, version2: Version2, signal?: AbortSignal): Promise<Channel>;
   /** Closes the resources that connections share. */
   close(): void;
-}
-
-/** Timeouts, in milliseconds. */
-export interface StreamLimits {
-  /** The time to connect. */
-  readonly connectMs: number;
-  /** The time without a byte from the other side. */
-  readonly idleMs: number;
-  /** The time for one request and its response. */
-  readonly totalMs: number;
-}
-
-/** @param firstMs how long the first byte may take, or null for no limit */
-export function pipe(
-  channel: Channel,
-  name: string,
-  { idleMs }: StreamLimits,
-  firstMs: number | null,
-): Pipe {
-  return openPipe({ ...channel, name, idleMs, firstMs });
 }
 
 /** Collects a stream's output, and returns a function that gives its last `max` bytes as text. */

@@ -2,20 +2,13 @@
 import type { Buffer } from "node:buffer";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { abortReason, throwIfAborted } from "../../../platform/clock.ts";
-import type { Pipe } from "../pipe.ts";
+import { openPipe, type Pipe, type PipeLimits } from "../pipe.ts";
 import { FLUSH, type Packet, type PktReader, pktReader } from "../pkt-line.ts";
 import { type Advertisement, readAdvertisement } from "../protocol/advertisement.ts";
 import { isTemporaryMessage } from "../protocol/again.ts";
 import type { RateLimiter } from "../protocol/rate-limit.ts";
 import type { Asking } from "../protocol/upload-wire.ts";
-import {
-  type Channel,
-  type Dial,
-  pipe,
-  type Service,
-  type StreamLimits,
-  type Version2,
-} from "./channel.ts";
+import type { Channel, Dial, Service, Version2 } from "./channel.ts";
 
 export interface Session {
   readonly advertisement: Advertisement;
@@ -33,9 +26,9 @@ export interface Session {
   destroy(): void;
 }
 
-export interface SessionLimits extends StreamLimits {
-  /** Milliseconds until the first byte. Null means no limit, because a person may be typing a passphrase. */
-  readonly firstMs: number | null;
+export interface SessionLimits extends PipeLimits {
+  /** The time for one request and its response, in milliseconds. */
+  readonly totalMs: number;
   readonly limiter: RateLimiter;
 }
 
@@ -53,7 +46,7 @@ async function connect(
   throwIfAborted(signal);
   const { name } = dial;
   const channel = await dial.open(service, version2, signal);
-  const wire = pipe(channel, name, limits, limits.firstMs);
+  const wire = openPipe(channel, name, limits);
   let receivedBefore = 0;
 
   async function* source(): AsyncGenerator<Buffer, void, undefined> {

@@ -31,7 +31,7 @@ export function uploadsOver(dial: Dial, limits: SessionLimits): Uploads {
   let holding: ReturnType<typeof setTimeout> | undefined;
   let known: Advertisement | null = null;
   let version2: "offer" | "insist" = "offer";
-  let insisted = !dial.insists;
+  let insisted = dial.kind !== "ssh";
   let closed = false;
 
   function release(): void {
