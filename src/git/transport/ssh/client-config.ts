@@ -5,7 +5,7 @@
  */
 import { dirname, isAbsolute, join } from "node:path";
 import { AgentqError } from "../../../errors.ts";
-import { matchesPattern } from "./known-hosts.ts";
+import { matchesList, matchesPattern } from "./known-hosts.ts";
 import { namesIn, readText } from "../../files.ts";
 
 /** The host and user to look up, as the URL names them. */
@@ -35,7 +35,7 @@ export function readSshConfig(files: readonly string[], asked: Asked): SshConfig
   if (asked.user !== null) words.set("user", [asked.user]);
   if (asked.port !== null) words.set("port", [String(asked.port)]);
   const read = (pass: Pass): Pass => {
-    for (const file of files) readInto(words, file, dirname(file), pass, true, 0);
+    for (const file of files) readInto(words, file, dirname(file), pass, 0);
     return pass;
   };
   if (read({ ...asked }).wantsFinal) {
@@ -56,28 +56,27 @@ function readInto(
   file: string,
   directory: string,
   asked: Pass,
-  outer: boolean,
   depth: number,
 ): void {
   const text = readText(file);
   if (text === null) return;
   if (depth > MAX_DEPTH) throw invalid(file, 0, "it includes itself");
-  let active = outer;
+  let active = true;
   for (const [i, line] of text.split(/\r?\n/).entries()) {
     const [word, ...values] = split(line, () => invalid(file, i + 1, "a quote is not closed"));
     if (word === undefined) continue;
     if (values.length === 0) throw invalid(file, i + 1, `${word} has no value`);
     switch (word) {
       case "host":
-        active = outer && namesHost(values, asked.finalHost ?? asked.host);
+        active = matchesList(values, asked.finalHost ?? asked.host);
         break;
       case "match":
-        active = outer && fits(values, words, asked, () => invalid(file, i + 1, "invalid Match"));
+        active = fits(values, words, asked, () => invalid(file, i + 1, "invalid Match"));
         break;
       case "include":
         if (!active) break;
         for (const path of values.flatMap((value) => expanded(value, directory))) {
-          readInto(words, path, directory, asked, true, depth + 1);
+          readInto(words, path, directory, asked, depth + 1);
         }
         break;
       default: {
@@ -112,17 +111,6 @@ function split(line: string, unclosed: () => AgentqError): string[] {
 /** A backslash escapes quotes and itself, and a blank outside quotes. Before anything else it is literal. */
 const unquoted = (part: string, double?: string, single?: string): string =>
   (double ?? single)?.replace(/\\(["'\\])/g, "$1") ?? part.replace(/\\(["'\\ ])/, "$1");
-
-function namesHost(patterns: readonly string[], host: string): boolean {
-  let found = false;
-  for (const pattern of patterns) {
-    const negated = pattern.startsWith("!");
-    if (!matchesPattern(negated ? pattern.slice(1) : pattern, host)) continue;
-    if (negated) return false;
-    found = true;
-  }
-  return found;
-}
 
 /** Whether all the conditions of a Match line hold. */
 function fits(
@@ -161,7 +149,7 @@ function fits(
         { hint: "Install ssh, or name the hosts with Host." },
       );
     }
-    all &&= namesHost(patterns, of()) !== negated;
+    all &&= matchesList(patterns, of()) !== negated;
   }
   return all;
 }

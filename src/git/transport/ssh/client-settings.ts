@@ -87,11 +87,20 @@ export function sshSettings(
   const user = one("user") ?? localUser;
   const alias = one("hostkeyalias");
   const name = host.toLowerCase();
-  const path = (text: string) =>
-    resolve(
-      options.base ?? ".",
-      expand(text, { env, home, host, original: target.host, port, user, localUser, alias }),
-    );
+  const tokens = {
+    "%": "%",
+    d: home,
+    h: host,
+    i: String(process.getuid?.() ?? ""),
+    k: alias ?? target.host,
+    L: machineName().replace(/\..*$/s, ""),
+    l: machineName(),
+    n: target.host,
+    p: String(port),
+    r: user,
+    u: localUser,
+  };
+  const path = (text: string) => resolve(options.base ?? ".", expand(text, home, env, tokens));
   const identities = words.get("identityfile");
   const seconds = Number(one("connecttimeout") ?? 0);
   return {
@@ -194,41 +203,17 @@ function agentSocket(
   return variable === undefined ? path(setting) : env[variable] || null;
 }
 
-interface Facts {
-  readonly env: Env;
-  readonly home: string;
-  readonly host: string;
-  readonly original: string;
-  readonly port: number;
-  readonly user: string;
-  readonly localUser: string;
-  readonly alias: string | null;
-}
-
 /** Expands `~/`, `${VARIABLE}` and the tokens of ssh_config(5). */
-function expand(text: string, facts: Facts): string {
-  const tokens: Record<string, string> = {
-    "%": "%",
-    d: facts.home,
-    h: facts.host,
-    i: String(process.getuid?.() ?? ""),
-    k: facts.alias ?? facts.original,
-    L: machineName().replace(/\..*$/s, ""),
-    l: machineName(),
-    n: facts.original,
-    p: String(facts.port),
-    r: facts.user,
-    u: facts.localUser,
-  };
+function expand(text: string, home: string, env: Env, tokens: Record<string, string>): string {
   const unknown = (what: string) =>
     new AgentqError(
       "config-invalid",
       `ssh's configuration has ${what} in ${text}, which needs the ssh program.`,
     );
-  const path = text.startsWith("~/") ? join(facts.home, text.slice(2)) : text;
+  const path = text.startsWith("~/") ? join(home, text.slice(2)) : text;
   return path
     .replace(/\$\{([^}]*)\}/g, (whole, name: string) => {
-      const value = facts.env[name];
+      const value = env[name];
       if (value === undefined) throw unknown(whole);
       return value;
     })

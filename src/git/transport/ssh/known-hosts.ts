@@ -6,6 +6,7 @@
 import { Buffer } from "node:buffer";
 import { nodeCrypto } from "../../../platform/builtins.ts";
 import { readText } from "../../files.ts";
+import { compileWildmatch } from "../../paths/wildmatch.ts";
 
 export interface HostKey {
   readonly type: string;
@@ -25,7 +26,10 @@ export function knownHostKeys(text: string, name: string): HostKey[] {
     const [names, type, base64] = words;
     if (!names || !type || !base64 || names.startsWith("#")) continue;
     if (marker !== undefined && marker !== "@revoked") continue;
-    if (!named(names, name)) continue;
+    const isNamed = names.startsWith("|1|")
+      ? hashedName(names, name)
+      : matchesList(names.toLowerCase().split(","), name);
+    if (!isNamed) continue;
     const key = Buffer.from(base64, "base64");
     if (keyType(key) === type) keys.push({ type, key, revoked: marker !== undefined });
   }
@@ -60,18 +64,6 @@ export function checkHostKey(
   return known.some(({ revoked }) => !revoked) ? "changed" : "unknown";
 }
 
-function named(names: string, name: string): boolean {
-  if (names.startsWith("|1|")) return hashedName(names, name);
-  let fits = false;
-  for (const pattern of names.toLowerCase().split(",")) {
-    const negated = pattern.startsWith("!");
-    if (!matchesPattern(negated ? pattern.slice(1) : pattern, name)) continue;
-    if (negated) return false;
-    fits = true;
-  }
-  return fits;
-}
-
 function hashedName(names: string, name: string): boolean {
   const [, , salt = "", hash = ""] = names.split("|");
   const made = nodeCrypto().createHmac("sha1", Buffer.from(salt, "base64")).update(name).digest();
@@ -80,23 +72,14 @@ function hashedName(names: string, name: string): boolean {
 
 /** Matches a pattern in which `*` stands for any sequence of characters and `?` for any one character. */
 export function matchesPattern(pattern: string, name: string): boolean {
-  let p = 0;
-  let star = -1;
-  let resume = 0;
-  for (let n = 0; n < name.length;) {
-    if (pattern[p] === "*") {
-      star = p++;
-      resume = n;
-    } else if (pattern[p] === "?" || pattern[p] === name[n]) {
-      p++;
-      n++;
-    } else if (star >= 0) {
-      p = star + 1;
-      n = ++resume;
-    } else return false;
-  }
-  while (pattern[p] === "*") p++;
-  return p === pattern.length;
+  // Brackets and backslashes are literal here.
+  return compileWildmatch(pattern.replace(/[[\\]/g, "\\$&"), { pathname: false })(name);
+}
+
+/** Whether one of the patterns matches, and none that begins with `!` does. */
+export function matchesList(patterns: readonly string[], name: string): boolean {
+  const matching = patterns.filter((pattern) => matchesPattern(pattern.replace(/^!/, ""), name));
+  return matching.length > 0 && !matching.some((pattern) => pattern.startsWith("!"));
 }
 
 /** The type field of a key in ssh's wire format, or null if it is malformed. */
