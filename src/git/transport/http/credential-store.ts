@@ -72,13 +72,7 @@ export function forget(
   }
 }
 
-interface Stored {
-  readonly protocol: string;
-  readonly host: string;
-  readonly path: string;
-  readonly username: string;
-  readonly password: string;
-}
+type Stored = Required<CredentialPlace> & Credential;
 
 /** Parses a line as git does. Each part is percent-encoded separately, and the host includes its port. */
 function parse(line: string): Stored | null {

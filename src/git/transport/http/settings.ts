@@ -32,27 +32,17 @@ export function httpSettings(config: GitConfig, url: URL): HttpSettings {
   }
   const all = (key: string) => taken.get(key.toLowerCase())?.values ?? [];
   const get = (key: string) => all(key).at(-1) ?? null;
+  function parsed<T>(key: string, parse: (text: string) => T | undefined, what: string): T | null {
+    const text = get(key);
+    const value = text === null ? null : parse(text);
+    if (value === undefined) throw new AgentqError("config-invalid", `http.${key} is not ${what}.`);
+    return value;
+  }
   return {
     all,
     get,
-    boolean(key, otherwise) {
-      const value = get(key);
-      if (value === null) return otherwise;
-      const parsed = parseBoolean(value);
-      if (parsed === undefined) {
-        throw new AgentqError("config-invalid", `http.${key} is not a boolean.`);
-      }
-      return parsed;
-    },
-    integer(key) {
-      const value = get(key);
-      if (value === null) return null;
-      const parsed = parseInteger(value);
-      if (parsed === undefined) {
-        throw new AgentqError("config-invalid", `http.${key} is not a number.`);
-      }
-      return parsed;
-    },
+    boolean: (key, otherwise) => parsed(key, parseBoolean, "a boolean") ?? otherwise,
+    integer: (key) => parsed(key, parseInteger, "a number"),
   };
 }
 

@@ -76,21 +76,17 @@ function pinOf(key: KeyObject): string {
   return `sha256//${nodeCrypto().createHash("sha256").update(der).digest("base64")}`;
 }
 
-/** The error if the server's key is not a pinned one. Null if it is, or if no key is pinned. */
-export function unpinned(
-  socket: TLSSocket,
-  { pins }: TlsDemands,
-  where: string,
-): AgentqError | null {
-  if (pins === undefined) return null;
+/** @throws `tls-error` if keys are pinned, and the server's is not one of them */
+export function checkPin(socket: TLSSocket, { pins }: TlsDemands, where: string): void {
+  if (pins === undefined) return;
   let found: string;
   try {
     found = pinOf(new (nodeCrypto().X509Certificate)(socket.getPeerCertificate().raw).publicKey);
   } catch {
     found = "unreadable";
   }
-  if (pins.includes(found)) return null;
-  return new AgentqError(
+  if (pins.includes(found)) return;
+  throw new AgentqError(
     "tls-error",
     `No trusted connection to ${where}: its public key (${found}) does not match http.pinnedPubkey.`,
     {
