@@ -165,14 +165,19 @@ export function parseBoolean(value: string | null): boolean | undefined {
   return number === undefined || Math.abs(number) > 0x7fffffff ? undefined : number !== 0;
 }
 
-/** Parses an integer with an optional suffix k, m or g. Returns undefined for other text. */
-export function parseInteger(value: string): number | undefined {
-  const match = /^\s*([+-]?)(0[xX][0-9a-fA-F]+|0[0-7]*|[1-9][0-9]*)([kKmMgG]?)$/.exec(value);
+/** Parses an integer of any size with an optional suffix k, m or g. Returns undefined for other text. */
+export function parseBigInteger(value: string): bigint | undefined {
+  const match = /^\s*([+-]?)(0x[0-9a-f]+|0[0-7]*|[1-9][0-9]*)([kmg]?)$/i.exec(value);
   if (!match) return undefined;
   const digits = match[2]!;
   // A leading zero means octal, as for C's strtol, which git uses.
-  const base = /^0[0-7]+$/.test(digits) ? parseInt(digits, 8) : Number(digits);
-  const scale = { "": 1, k: 2 ** 10, m: 2 ** 20, g: 2 ** 30 }[match[3]!.toLowerCase()]!;
-  const number = base * scale * (match[1] === "-" ? -1 : 1);
+  const number = BigInt(/^0[0-7]/.test(digits) ? `0o${digits.slice(1)}` : digits);
+  const scale = { "": 0n, k: 10n, m: 20n, g: 30n }[match[3]!.toLowerCase()]!;
+  return (number << scale) * (match[1] === "-" ? -1n : 1n);
+}
+
+/** Like {@link parseBigInteger}, but only for what a number holds exactly. */
+export function parseInteger(value: string): number | undefined {
+  const number = Number(parseBigInteger(value));
   return Number.isSafeInteger(number) ? number : undefined;
 }

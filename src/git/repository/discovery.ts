@@ -6,6 +6,7 @@ import { lstatSync, realpathSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { readText, realPathOrNull } from "../files.ts";
+import type { Env } from "../config/config-sources.ts";
 
 /** The directories of a repository, before its configuration is read. */
 export interface Discovered {
@@ -16,8 +17,6 @@ export interface Discovered {
   /** The value of GIT_WORK_TREE, if the repository was selected with GIT_DIR. */
   readonly workTree?: string;
 }
-
-type Env = Readonly<Record<string, string | undefined>>;
 
 /** Stats `path`, following links. Returns undefined if it does not exist, including when a parent is a file. */
 function statOf(path: string): Stats | undefined {

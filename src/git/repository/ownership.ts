@@ -10,14 +10,13 @@
  */
 import { statSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
-import { expandHome } from "../config/config-sources.ts";
+import { type Env, expandHome } from "../config/config-sources.ts";
 import type { Repository } from "./repository.ts";
 import { sharedRepositoryMode } from "./shared-repository.ts";
 import { shellWord } from "../../advice/shell-word.ts";
 import { realPathOrNull } from "../files.ts";
 
 type Owned = Pick<Repository, "workTree" | "gitDir" | "commonDir" | "config">;
-type Env = Readonly<Record<string, string | undefined>>;
 
 /**
  * Refuses a discovered repository that belongs to another user.

@@ -5,7 +5,7 @@
  */
 import { AgentqError } from "../../../errors.ts";
 import type { GitConfig } from "../../config/config.ts";
-import { parseBoolean } from "../../config/config-file.ts";
+import { parseBigInteger, parseBoolean } from "../../config/config-file.ts";
 
 interface Kind {
   /** Whether git accepts the value. Null is a key without `=`. */
@@ -16,8 +16,8 @@ interface Kind {
 
 const between = (least: bigint, most: bigint, what: string): Kind => ({
   takes: (value) => {
-    const number = integerOf(value);
-    return number !== null && number >= least && number <= most;
+    const number = parseBigInteger(value ?? "");
+    return number !== undefined && number >= least && number <= most;
   },
   what,
 });
@@ -106,30 +106,16 @@ function check(key: string, value: string | null, kind: Kind | undefined): void 
 
 /** `receive.maxInputSize`, or null for no limit. As in git, a negative limit rejects every pack. */
 export function maxInputSize(config: GitConfig): number | null {
-  const limit = integerOf(lastValue(config, "receive.maxinputsize")) ?? 0n;
+  const limit = parseBigInteger(config.get("receive.maxInputSize") ?? "") ?? 0n;
   return limit === 0n ? null : Number(limit);
 }
 
 /** How to treat a push to a checked-out branch (`receive.denyCurrentBranch`). */
 export function denyCurrentBranch(config: GitConfig): "refuse" | "ignore" | "updateInstead" {
-  const value = lastValue(config, "receive.denycurrentbranch");
+  const value = config.entries().findLast(({ key }) => key === "receive.denycurrentbranch")?.value;
   const word = value?.toLowerCase();
   if (word === "updateinstead") return "updateInstead";
   if (word === "ignore" || word === "warn") return "ignore";
   // A key without `=` means true. Both true and an unset key mean "refuse".
   return value !== undefined && parseBoolean(value) === false ? "ignore" : "refuse";
-}
-
-function lastValue(config: GitConfig, key: string): string | null | undefined {
-  return config.entries().findLast((entry) => entry.key === key)?.value;
-}
-
-/** Parses an integer of any size as git does, or returns null. */
-function integerOf(value: string | null | undefined): bigint | null {
-  const match = /^\s*([+-]?)(0x[0-9a-f]+|0[0-7]*|[1-9][0-9]*)([kmg]?)$/i.exec(value ?? "");
-  if (!match) return null;
-  const digits = match[2]!;
-  const number = BigInt(/^0[0-7]/.test(digits) ? `0o${digits.slice(1)}` : digits);
-  const scale = { "": 0n, k: 10n, m: 20n, g: 30n }[match[3]!.toLowerCase()]!;
-  return (number << scale) * (match[1] === "-" ? -1n : 1n);
 }

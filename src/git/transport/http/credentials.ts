@@ -22,8 +22,7 @@ import { helperName, helpersFor, placeOf, question } from "./credential-settings
 import { type CredentialPlace, forget, keep, lookUp, storeFiles } from "./credential-store.ts";
 import { netrcCredential } from "./netrc.ts";
 import { hasControl } from "./send.ts";
-
-type Env = Readonly<Record<string, string | undefined>>;
+import type { Env } from "../../config/config-sources.ts";
 
 export interface FoundCredential extends Credential {
   /** Where the credential came from, for messages. */

@@ -6,8 +6,7 @@ import { HOSTS } from "../../hosts.ts";
 import { findProgram } from "../../config/installed-git.ts";
 import { type ProgramContext, run } from "./credential-programs.ts";
 import type { StoredCredential } from "./credentials.ts";
-
-type Env = ProgramContext["env"];
+import type { Env } from "../../config/config-sources.ts";
 
 const GITHUB = ["GH_TOKEN", "GITHUB_TOKEN"];
 const ENTERPRISE = ["GH_ENTERPRISE_TOKEN", "GITHUB_ENTERPRISE_TOKEN"];

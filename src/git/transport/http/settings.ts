@@ -5,8 +5,7 @@ import { parseBoolean, parseInteger } from "../../config/config-file.ts";
 import type { GitConfig } from "../../config/config.ts";
 import { decode } from "./credential-bytes.ts";
 import { urlMatchRank } from "./url-match.ts";
-
-type Env = Readonly<Record<string, string | undefined>>;
+import type { Env } from "../../config/config-sources.ts";
 
 export interface HttpSettings {
   /** All values of a key, lowest precedence first. */

@@ -10,10 +10,8 @@ import {
   type TlsFile,
 } from "../../../platform/tls-files.ts";
 import { parseBoolean } from "../../config/config-file.ts";
-import { expandHome } from "../../config/config-sources.ts";
+import { type Env, expandHome } from "../../config/config-sources.ts";
 import type { HttpSettings } from "./settings.ts";
-
-type Env = Readonly<Record<string, string | undefined>>;
 
 export interface TlsSettings {
   /** The trusted certificate authorities as PEM, or undefined for the runtime's defaults. */

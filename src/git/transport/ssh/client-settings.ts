@@ -6,8 +6,7 @@ import { AgentqError } from "../../../errors.ts";
 import { hostName, readSshConfig, type SshConfig } from "./client-config.ts";
 import type { SshTarget } from "./command.ts";
 import { allowedAlgorithms, hostKeyAlgorithms, MIN_RSA_BITS } from "./key-policy.ts";
-
-type Env = Readonly<Record<string, string | undefined>>;
+import type { Env } from "../../config/config-sources.ts";
 
 export interface SshSettings {
   readonly host: string;

@@ -9,8 +9,7 @@ import { shell as systemShell } from "../../../platform/process/shell.ts";
 import type { GitConfig } from "../../config/config.ts";
 import { findProgram } from "../../config/installed-git.ts";
 import { programFrom, runFrom, startable } from "../../repository/run-from.ts";
-
-type Env = Readonly<Record<string, string | undefined>>;
+import type { Env } from "../../config/config-sources.ts";
 
 /** The kind of ssh program (`ssh.variant`). `simple` accepts only a host and a command. */
 export type Variant = "ssh" | "plink" | "putty" | "tortoiseplink" | "simple";
