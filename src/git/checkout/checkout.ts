@@ -33,7 +33,7 @@ import { type IndexFile, lockIndex, readIndex } from "../index/index-file.ts";
 import type { IndexEntry } from "../index/index-format.ts";
 import { refuseMissing } from "../objects/missing-blobs.ts";
 import { pacer } from "../repository/pacer.ts";
-import { unsafeName, unsafePathError } from "../paths/path-safety.ts";
+import { refuseUnsafeName } from "../paths/path-safety.ts";
 import type { Repository } from "../repository/repository.ts";
 import { sparseMatcher } from "../paths/sparse.ts";
 import { expandTree, type TreeLeaf } from "../index/tree-leaves.ts";
@@ -110,10 +110,7 @@ export async function checkoutTree(
     const folding = foldingOf(root, repository.config, options.ignoreCase);
     const { leaves, cacheTree } = expandTree(objects, tree, {
       known: old,
-      check(path, name, mode) {
-        const reason = unsafeName(name, mode);
-        if (reason !== null) throw unsafePathError(path, reason);
-      },
+      check: refuseUnsafeName,
     });
     if (folding) refuseCollisions(folding, leaves);
     const belongs = sparseMatcher(repository);

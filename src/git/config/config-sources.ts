@@ -1,5 +1,4 @@
 /** Finds and loads the configuration files of each level, and the files that they include. */
-import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { dirname, isAbsolute, join, resolve } from "node:path";
 import { AgentqError } from "../../errors.ts";
@@ -7,6 +6,7 @@ import { type ConfigEntry, parseBoolean, parseConfig } from "./config-file.ts";
 import { gitPrefix, systemFiles } from "./installed-git.ts";
 import { compileWildmatch } from "../paths/wildmatch.ts";
 import { cannot, codeOf, realPathOrNull } from "../files.ts";
+import { byteString } from "../../platform/fs/path-bytes.ts";
 
 export type ConfigLevel = "system" | "global" | "local" | "worktree" | "command";
 
@@ -56,8 +56,6 @@ export function expandHome(path: string, env: Env): string {
   return home === null ? path : join(home, path.slice(1));
 }
 
-const bytes = (text: string) => Buffer.from(text, "utf8").toString("latin1");
-
 /** Creates a function that reads one configuration file, following `include` and `includeIf`. */
 export function createLoader(
   sources: ConfigSources,
@@ -80,10 +78,10 @@ export function createLoader(
       glob = glob.slice(2);
     } else if (!isAbsolute(glob)) glob = "**/" + glob;
     if (glob.endsWith("/")) glob += "**";
-    const matcher = compileWildmatch(bytes(glob), { ignoreCase });
+    const matcher = compileWildmatch(byteString(glob), { ignoreCase });
     const fold = (text: string) => ignoreCase ? text.toLowerCase() : text;
     return placesOf(keyword).some((dir) =>
-      fold(dir).startsWith(fold(literal)) && matcher(bytes(dir.slice(literal.length)))
+      fold(dir).startsWith(fold(literal)) && matcher(byteString(dir.slice(literal.length)))
     );
   }
 
@@ -100,14 +98,14 @@ export function createLoader(
       case "onbranch": {
         const ref = sources.repository?.branch();
         if (!ref?.startsWith("refs/heads/")) return false;
-        return compileWildmatch(bytes(pattern.endsWith("/") ? pattern + "**" : pattern))(
-          bytes(ref.slice(11)),
+        return compileWildmatch(byteString(pattern.endsWith("/") ? pattern + "**" : pattern))(
+          byteString(ref.slice(11)),
         );
       }
       case "hasconfig": {
         if (!pattern.startsWith("remote.*.url:")) return false;
-        const matcher = compileWildmatch(bytes(pattern.slice("remote.*.url:".length)));
-        return remoteUrls().some((url) => matcher(bytes(url)));
+        const matcher = compileWildmatch(byteString(pattern.slice("remote.*.url:".length)));
+        return remoteUrls().some((url) => matcher(byteString(url)));
       }
       default:
         return false;

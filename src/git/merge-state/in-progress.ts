@@ -35,18 +35,18 @@ import { findLosses, planMerge, type UnmergedEntry } from "./in-progress-plan.ts
 import { refuseLinkedFolder } from "./linked-folder.ts";
 import { protectLocalContent } from "./local-content.ts";
 import type { StatData } from "../index/file-stat.ts";
-import { type IndexFile, lockIndex, readIndex } from "../index/index-file.ts";
+import { lockIndex, readIndex } from "../index/index-file.ts";
 import { refuseMissing } from "../objects/missing-blobs.ts";
 import { operationInProgress } from "./operation.ts";
 import { pacer } from "../repository/pacer.ts";
-import { unsafeName, unsafePathError } from "../paths/path-safety.ts";
+import { refuseUnsafeName } from "../paths/path-safety.ts";
 import { listPaths, quotePath } from "../paths/path-quote.ts";
 import type { Repository } from "../repository/repository.ts";
 import { withPresent } from "../index/sparse-index.ts";
 import { sparseMatcher } from "../paths/sparse.ts";
 import { fileComparison, filterDoubt, uncommittedChanges } from "../worktree/status.ts";
 import { storeTree } from "../objects/tree-store.ts";
-import { type ExpandedTree, expandTree } from "../index/tree-leaves.ts";
+import { expandTree } from "../index/tree-leaves.ts";
 import type { ObjectReader, Oid } from "../types.ts";
 import { foldingOf, refuseCollisions } from "../worktree/spelling.ts";
 import { openWorkTree } from "../worktree/work-tree.ts";
@@ -175,7 +175,7 @@ async function leave(
       readIndex(join(gitDir, "index"), repository.objects),
       config.getBoolean("core.sparseCheckout") ? openWorkTree(workTree) : null,
     );
-    const merged = expandMerged(source, merge.tree, index);
+    const merged = expandTree(source, merge.tree, { known: index, check: refuseUnsafeName });
     const plan = planMerge(index.entries, merged.leaves, merge.stages, sparseMatcher(repository));
     const context = fileComparison(repository, workTree, index);
     const folding = foldingOf(workTree, config);
@@ -263,15 +263,4 @@ async function leave(
   } finally {
     lock.release();
   }
-}
-
-/** Expands the merged tree. Throws if it contains an unsafe name. */
-function expandMerged(objects: ObjectReader, tree: Oid, index: IndexFile): ExpandedTree {
-  return expandTree(objects, tree, {
-    known: index,
-    check(path, name, mode) {
-      const reason = unsafeName(name, mode);
-      if (reason !== null) throw unsafePathError(path, reason);
-    },
-  });
 }

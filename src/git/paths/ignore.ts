@@ -82,11 +82,8 @@ export function lastMatch(
   relative: string,
   isDirectory: boolean,
 ): boolean | null {
-  for (let i = patterns.length - 1; i >= 0; i--) {
-    const pattern = patterns[i]!;
-    if (pattern.matches(relative, isDirectory)) return !pattern.negative;
-  }
-  return null;
+  const pattern = patterns.findLast((one) => one.matches(relative, isDirectory));
+  return pattern === undefined ? null : !pattern.negative;
 }
 
 /** The patterns of a .gitignore, info/exclude or info/sparse-checkout file. */

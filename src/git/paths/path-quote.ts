@@ -1,19 +1,13 @@
 /** Quotes paths that contain special characters, for messages and shell commands. */
 import { Buffer } from "node:buffer";
-import { unquoteC } from "./quote.ts";
+import { ESCAPES, unquoteC } from "./quote.ts";
 import { shellWord } from "../../advice/shell-word.ts";
+import { byteString } from "../../platform/fs/path-bytes.ts";
 
-const LETTERS = new Map([
-  ["\x07", "a"],
-  ["\b", "b"],
-  ["\f", "f"],
-  ["\n", "n"],
-  ["\r", "r"],
-  ["\t", "t"],
-  ["\v", "v"],
-  ["\\", "\\"],
-  ['"', '"'],
-]);
+const LETTERS = new Map(Object.entries(ESCAPES).map(([letter, char]) => [char, letter]));
+
+const escaped = (char: string): string =>
+  "\\" + (LETTERS.get(char) ?? char.charCodeAt(0).toString(8).padStart(3, "0"));
 
 /**
  * Quotes a path (a byte string) as git does. Plain printable ASCII is returned unchanged. Any other path is put in
@@ -21,23 +15,18 @@ const LETTERS = new Map([
  */
 export function quotePath(path: string): string {
   if (/^[\x20\x21\x23-\x5b\x5d-\x7e]*$/.test(path)) return path;
-  const inner = path.replace(/[\x00-\x1f"\\\x7f-\uffff]/g, (char) => {
-    const letter = LETTERS.get(char);
-    if (letter !== undefined) return "\\" + letter;
-    return "\\" + char.charCodeAt(0).toString(8).padStart(3, "0");
-  });
-  return `"${inner}"`;
+  return `"${path.replace(/[\x00-\x1f"\\\x7f-\uffff]/g, escaped)}"`;
 }
 
 /** Reverses {@link quotePath}. Returns a byte string, or null if `text` is not a valid double-quoted path. */
-export const unquotePath = (text: string): string | null => unquoteC(utf8(text));
+export const unquotePath = (text: string): string | null => unquoteC(byteString(text));
 
 /**
  * Formats an already decoded path for a line of output. A path with control characters is quoted with {@link
  * quotePath}, because a newline in it could forge a line of agentq's output.
  */
 export function shownPath(text: string): string {
-  return CONTROL.test(text) ? quotePath(utf8(text)) : text;
+  return CONTROL.test(text) ? quotePath(byteString(text)) : text;
 }
 
 /**
@@ -48,12 +37,9 @@ export function shownPath(text: string): string {
 export function shellPath(path: string): string {
   if (/^[A-Za-z0-9_./@+,=][A-Za-z0-9_./@+,=-]*$/.test(path)) return path;
   const text = Buffer.from(path, "latin1").toString("utf8");
-  if (!CONTROL.test(text) && utf8(text) === path) return shellWord(text);
+  if (!CONTROL.test(text) && byteString(text) === path) return shellWord(text);
   // `printf` would take a leading dash for an option.
-  const inner = path.replace(/^-|[\x00-\x1f'\\\x7f-\uffff]/g, (char) => {
-    const letter = char === '"' ? undefined : LETTERS.get(char);
-    return "\\" + (letter ?? char.charCodeAt(0).toString(8).padStart(3, "0"));
-  });
+  const inner = path.replace(/^-|[\x00-\x1f'\\\x7f-\uffff]/g, escaped);
   return path.endsWith("\n") ? `$'${inner}'` : `"$(printf '${inner.replaceAll("%", "%%")}')"`;
 }
 
@@ -62,13 +48,11 @@ export function shownSentence(text: string, paths: readonly string[]): string {
   let shown = text;
   for (const path of paths) if (CONTROL.test(path)) shown = shown.replaceAll(path, shownPath(path));
   return CONTROL.test(shown)
-    ? shown.replace(/[\x00-\x1f\x7f-\x9f]/g, (char) => quotePath(utf8(char)).slice(1, -1))
+    ? shown.replace(/[\x00-\x1f\x7f-\x9f]/g, (char) => quotePath(byteString(char)).slice(1, -1))
     : shown;
 }
 
 const CONTROL = /[\x00-\x1f\x7f-\x9f]/;
-
-const utf8 = (text: string): string => Buffer.from(text, "utf8").toString("latin1");
 
 /** The first three paths (byte strings) for a message, quoted, with a count of the rest. */
 export function listPaths(paths: readonly string[], { limit = 3 } = {}): string {

@@ -79,6 +79,12 @@ export function unsafePathError(path: string, reason: string): AgentqError {
   });
 }
 
+/** The `check` of `expandTree` for a tree that is about to be written. @throws `unsafe-path` */
+export function refuseUnsafeName(path: string, name: string, mode: number): void {
+  const reason = unsafeName(name, mode);
+  if (reason !== null) throw unsafePathError(path, reason);
+}
+
 /** The key that spellings of one path share on a disk that ignores Unicode form, case or both. */
 export function foldName(path: string, ignoresForm = true, ignoresCase = true): string {
   if (/^[\x00-\x7f]*$/.test(path)) return ignoresCase ? path.toLowerCase() : path;

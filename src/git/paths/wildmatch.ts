@@ -90,28 +90,22 @@ function parse(pattern: string, pathname: boolean, fold: boolean): Step[] | null
   return steps;
 }
 
-const CLASSES = new Map<string, (byte: number) => boolean>(Object.entries({
-  alnum: (b) => isAlpha(b) || isDigit(b),
-  alpha: isAlpha,
-  blank: (b) => b === 0x20 || b === 0x09,
-  cntrl: (b) => b < 0x20 || b === 0x7f,
-  digit: isDigit,
-  graph: (b) => b > 0x20 && b < 0x7f,
-  lower: (b) => b >= 0x61 && b <= 0x7a,
-  print: (b) => b >= 0x20 && b < 0x7f,
-  punct: (b) => b > 0x20 && b < 0x7f && !isAlpha(b) && !isDigit(b),
-  space: (b) => b === 0x20 || (b >= 0x09 && b <= 0x0d),
-  upper: (b) => b >= 0x41 && b <= 0x5a,
-  xdigit: (b) => isDigit(b) || (b >= 0x41 && b <= 0x46) || (b >= 0x61 && b <= 0x66),
-} as Record<string, (byte: number) => boolean>));
+const CLASSES = new Map<string, RegExp>(Object.entries({
+  alnum: /[A-Za-z0-9]/,
+  alpha: /[A-Za-z]/,
+  blank: /[ \t]/,
+  cntrl: /[\x00-\x1f\x7f]/,
+  digit: /[0-9]/,
+  graph: /[!-~]/,
+  lower: /[a-z]/,
+  print: /[ -~]/,
+  punct: /[!-/:-@[-`{-~]/,
+  space: /[ \t-\r]/,
+  upper: /[A-Z]/,
+  xdigit: /[0-9A-Fa-f]/,
+}));
 
-function isAlpha(b: number): boolean {
-  return (b >= 0x41 && b <= 0x5a) || (b >= 0x61 && b <= 0x7a);
-}
-
-function isDigit(b: number): boolean {
-  return b >= 0x30 && b <= 0x39;
-}
+const isUpper = (byte: number): boolean => byte >= 0x41 && byte <= 0x5a;
 
 /** One member of a bracket expression: `[:class:]`, a character or a range. A backslash quotes a character. */
 const MEMBER = /\[:(?<name>[^\]]*):\]|\\?(?<low>.)(?:-(?!\])\\?(?<high>.))?/sy;
@@ -130,7 +124,7 @@ function parseBracket(
   // The text is matched in lower case when case is ignored. That applies to ranges and classes, but `[A]` matches nothing.
   const addAll = (isMember: (byte: number) => boolean): void => {
     for (let byte = 0; byte < has.length; byte++) {
-      if (isMember(byte)) has[fold && isAlpha(byte) ? byte | 0x20 : byte] = 1;
+      if (isMember(byte)) has[fold && isUpper(byte) ? byte | 0x20 : byte] = 1;
     }
   };
   MEMBER.lastIndex = isNegated ? start + 1 : start;
@@ -139,9 +133,9 @@ function parseBracket(
     const member = MEMBER.exec(pattern)?.groups;
     if (member === undefined) return null;
     if (member.name !== undefined) {
-      const isInClass = CLASSES.get(member.name);
-      if (isInClass === undefined) return null;
-      addAll(isInClass);
+      const members = CLASSES.get(member.name);
+      if (members === undefined) return null;
+      addAll((byte) => members.test(String.fromCharCode(byte)));
     } else {
       const [low, high] = [member.low!.charCodeAt(0), member.high?.charCodeAt(0)];
       has[low] = 1;

@@ -10,6 +10,7 @@ import type { Oid } from "../types.ts";
 import { OID_PATTERN } from "../objects/object-format.ts";
 import { isOid } from "../objects/oid.ts";
 import { cannot, isMissing, readAt } from "../files.ts";
+import { byteString } from "../../platform/fs/path-bytes.ts";
 
 const REF_LINE = new RegExp(`^${OID_PATTERN} .`);
 
@@ -32,7 +33,6 @@ const STEP = 8 * 1024;
 const ONE = 384;
 const NONE: PackedRefs = { get: () => null, list: () => [] };
 
-const toBytes = (text: string) => Buffer.from(text, "utf8").toString("latin1");
 const fromBytes = (bytes: string) =>
   /[\x80-\xff]/.test(bytes) ? Buffer.from(bytes, "latin1").toString("utf8") : bytes;
 
@@ -73,11 +73,11 @@ function fromText(text: string, path: string): PackedRefs {
   const map = new Map(refs.map((ref) => [ref.name, ref]));
   return {
     get: (name) => {
-      const ref = map.get(toBytes(name));
+      const ref = map.get(byteString(name));
       return ref ? decoded(ref) : null;
     },
     list: (prefix) => {
-      const wanted = toBytes(prefix);
+      const wanted = byteString(prefix);
       return refs.filter((ref) => ref.name.startsWith(wanted)).map(decoded);
     },
   };
@@ -155,11 +155,11 @@ function searchable(fd: number, size: number, start: number, path: string): Pack
 
   return {
     get: (name) => {
-      const wanted = toBytes(name);
+      const wanted = byteString(name);
       const ref = list(wanted, 1)[0];
       return ref?.name === wanted ? decoded(ref) : null;
     },
-    list: (prefix) => list(toBytes(prefix), Infinity).map(decoded),
+    list: (prefix) => list(byteString(prefix), Infinity).map(decoded),
   };
 }
 
