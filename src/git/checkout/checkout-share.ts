@@ -10,15 +10,17 @@
  * error. If the thread cannot start, the caller does all the work. The thread finishes before the caller
  * continues, and never outlives the process.
  */
+import { Buffer } from "node:buffer";
 import { nodeOs, nodeWorkerThreads } from "../../platform/builtins.ts";
 import { threadEntry } from "../../platform/thread-entry.ts";
-import type { StatData } from "../index/file-stat.ts";
+import { readStat, STAT_BYTES, type StatData, writeStat } from "../index/file-stat.ts";
 import { type ObjectStore, openObjectStore } from "../objects/odb.ts";
 import { writePlain } from "./checkout-write.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import { openWorkTree } from "../worktree/work-tree.ts";
 import { formatOf } from "../objects/object-format.ts";
 import type { ObjectFormat } from "../types.ts";
+import { asBuffer } from "../objects/oid.ts";
 
 /** The task that is sent to the worker thread. */
 export interface ShareTask {
@@ -33,10 +35,10 @@ export interface ShareTask {
   readonly next: SharedArrayBuffer;
 }
 
-/** The worker's reply: the list positions that it wrote, and nine stat fields for each. */
+/** The worker's reply: the list positions that it wrote, and the stat data of each as the index stores it. */
 export interface ShareDone {
-  readonly places: Uint32Array;
-  readonly stats: Uint32Array;
+  readonly places: readonly number[];
+  readonly stats: Uint8Array;
 }
 
 /** With fewer files than this, starting a thread costs more time than it saves. */
@@ -112,7 +114,7 @@ export function doShare(task: ShareTask): ShareDone {
   const tree = openWorkTree(task.root);
   const files = task.files.split("\0");
   const places: number[] = [];
-  const stats: number[] = [];
+  const stats = Buffer.alloc(files.length * STAT_BYTES);
   let failures = 0;
   for (;;) {
     const stretch = failures < MAX_FAILURES ? takeStretch(task.next, files.length) : null;
@@ -129,46 +131,16 @@ export function doShare(task: ShareTask): ShareDone {
       const stat = writePlain(tree, objects, leaf);
       if (stat === null) failures++;
       else {
+        writeStat(stats, places.length * STAT_BYTES, stat);
         places.push(at);
-        stats.push(...numbersOf(stat));
       }
     }
   }
   objects.close();
-  return { places: Uint32Array.from(places), stats: Uint32Array.from(stats) };
-}
-
-const FIELDS = [
-  "ctimeSec",
-  "ctimeNsec",
-  "mtimeSec",
-  "mtimeNsec",
-  "dev",
-  "ino",
-  "uid",
-  "gid",
-  "size",
-] as const satisfies readonly (keyof StatData)[];
-
-function numbersOf(stat: StatData): number[] {
-  return FIELDS.map((field) => stat[field]);
+  return { places, stats };
 }
 
 function statsOf({ places, stats }: ShareDone): Map<number, StatData> {
-  const found = new Map<number, StatData>();
-  places.forEach((place, i) => {
-    const at = i * FIELDS.length;
-    found.set(place, {
-      ctimeSec: stats[at]!,
-      ctimeNsec: stats[at + 1]!,
-      mtimeSec: stats[at + 2]!,
-      mtimeNsec: stats[at + 3]!,
-      dev: stats[at + 4]!,
-      ino: stats[at + 5]!,
-      uid: stats[at + 6]!,
-      gid: stats[at + 7]!,
-      size: stats[at + 8]!,
-    });
-  });
-  return found;
+  const data = asBuffer(stats);
+  return new Map(places.map((place, i) => [place, readStat(data, i * STAT_BYTES)]));
 }

@@ -67,6 +67,37 @@ export function readWithTime(path: string): { data: Buffer; timestamp: Timestamp
   });
 }
 
+/** An entry has this many bytes of stat fields, then its id and two bytes of flags. */
+export const STAT_BYTES = 40;
+
+/** The stat fields of the entry at byte `at`. */
+export function readStat(data: Buffer, at: number): StatData {
+  return {
+    ctimeSec: data.readUInt32BE(at),
+    ctimeNsec: data.readUInt32BE(at + 4),
+    mtimeSec: data.readUInt32BE(at + 8),
+    mtimeNsec: data.readUInt32BE(at + 12),
+    dev: data.readUInt32BE(at + 16),
+    ino: data.readUInt32BE(at + 20),
+    uid: data.readUInt32BE(at + 28),
+    gid: data.readUInt32BE(at + 32),
+    size: data.readUInt32BE(at + 36),
+  };
+}
+
+/** Reverses {@link readStat}. It leaves a gap for the mode. */
+export function writeStat(data: Buffer, at: number, stat: StatData): void {
+  data.writeUInt32BE(stat.ctimeSec, at);
+  data.writeUInt32BE(stat.ctimeNsec, at + 4);
+  data.writeUInt32BE(stat.mtimeSec, at + 8);
+  data.writeUInt32BE(stat.mtimeNsec, at + 12);
+  data.writeUInt32BE(stat.dev, at + 16);
+  data.writeUInt32BE(stat.ino, at + 20);
+  data.writeUInt32BE(stat.uid, at + 28);
+  data.writeUInt32BE(stat.gid, at + 32);
+  data.writeUInt32BE(stat.size, at + 36);
+}
+
 /** Which stat fields are compared. */
 export interface StatTrust {
   /** core.trustctime (default true). */

@@ -5,14 +5,8 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { expectMuchWork } from "../../platform/jit.ts";
-import { readWithTime, type Timestamp } from "./file-stat.ts";
-import {
-  fixedEntryBytes,
-  hasItsChecksum,
-  type IndexEntry,
-  readStat,
-  STAT_BYTES,
-} from "./index-format.ts";
+import { readStat, readWithTime, STAT_BYTES, type Timestamp } from "./file-stat.ts";
+import { fixedEntryBytes, hasItsChecksum, type IndexEntry } from "./index-format.ts";
 import { MODE } from "../objects/tree.ts";
 import type { Oid } from "../types.ts";
 import { parentOf, type WorkTree } from "../worktree/work-tree.ts";

@@ -11,11 +11,11 @@ import {
   type IndexEntry,
   INTENT_TO_ADD,
   SKIP_WORKTREE,
-  STAT_BYTES,
 } from "./index-format.ts";
 import { MODE } from "../objects/tree.ts";
 import { SHA1 } from "../objects/object-format.ts";
 import type { ObjectFormat } from "../types.ts";
+import { STAT_BYTES, writeStat } from "./file-stat.ts";
 
 /** The bytes of an index with these entries, which must be sorted by `compareEntries`. */
 export function serializeIndex(content: IndexContent, format: ObjectFormat = SHA1): Buffer {
@@ -53,18 +53,9 @@ function entrySize(fixed: number, pathLength: number, extended: boolean): number
 }
 
 function writeEntry(data: Buffer, at: number, fixed: number, entry: IndexEntry): number {
-  const { stat } = entry;
   const extended = entry.skipWorktree || entry.intentToAdd;
-  data.writeUInt32BE(stat.ctimeSec, at);
-  data.writeUInt32BE(stat.ctimeNsec, at + 4);
-  data.writeUInt32BE(stat.mtimeSec, at + 8);
-  data.writeUInt32BE(stat.mtimeNsec, at + 12);
-  data.writeUInt32BE(stat.dev, at + 16);
-  data.writeUInt32BE(stat.ino, at + 20);
+  writeStat(data, at, entry.stat);
   data.writeUInt32BE(entry.mode, at + 24);
-  data.writeUInt32BE(stat.uid, at + 28);
-  data.writeUInt32BE(stat.gid, at + 32);
-  data.writeUInt32BE(stat.size, at + 36);
   data.write(entry.oid, at + STAT_BYTES, "hex");
   data.writeUInt16BE(
     (entry.assumeValid ? ASSUME_VALID : 0) | (extended ? EXTENDED : 0) | entry.stage << 12 |
