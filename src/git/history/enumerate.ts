@@ -9,9 +9,9 @@
  * Each tree is compared with the same path in the parents, so an unchanged directory is neither read nor sent.
  */
 import { AgentqError } from "../../errors.ts";
-import { parseCommitLinks } from "../objects/commit.ts";
+import { type CommitLinks, parseCommitLinks } from "../objects/commit.ts";
 import { commitQueue } from "./commit-queue.ts";
-import { asBuffer } from "../objects/oid.ts";
+import { asBuffer, wrongType } from "../objects/oid.ts";
 import { isGitlinkMode, isTreeMode } from "../objects/tree.ts";
 import { EMPTY_LISTING, listTree, newEntries, type TreeListing } from "../objects/tree-listing.ts";
 import type { ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
@@ -27,11 +27,8 @@ export interface Enumerated {
   readonly base?: Oid;
 }
 
-interface Node {
+interface Node extends CommitLinks {
   readonly oid: Oid;
-  readonly tree: Oid;
-  readonly parents: readonly Oid[];
-  readonly time: number;
   boundary: boolean;
   isWaiting: boolean;
 }
@@ -210,11 +207,7 @@ function readTree(objects: ObjectReader, oid: Oid, optional: boolean): TreeListi
   if (isEmptyTree(oid)) return EMPTY_LISTING;
   const content = optional ? readOrNull(objects, oid) : objects.read(oid);
   if (content === null) return EMPTY_LISTING;
-  if (content.type !== "tree") {
-    throw new AgentqError("repository-corrupt", `Object ${oid} is a ${content.type}, not a tree.`, {
-      details: { oid },
-    });
-  }
+  if (content.type !== "tree") throw wrongType(oid, content.type, "tree");
   return listTree(content.data, oid);
 }
 

@@ -26,6 +26,7 @@ import { makeWriters } from "./in-progress-journal.ts";
 import { type FileChange, findLosses } from "./in-progress-plan.ts";
 import { noteExposedFiles } from "./local-content.ts";
 import { clearMergeState, readAdopted } from "./merge-state.ts";
+import { byPath } from "./in-progress-staged.ts";
 
 /** Fixed, so that a second run finds the temporary files of an interrupted one. */
 const NONCE = "0".repeat(16);
@@ -114,6 +115,3 @@ export async function abortMerge(repository: Repository, workTree: string): Prom
     lock.release();
   }
 }
-
-const byPath = <T extends TreeLeaf>(leaves: readonly T[]): Map<string, T> =>
-  new Map(leaves.map((leaf) => [leaf.path, leaf]));

@@ -32,6 +32,7 @@ import { removeStaleRefLocks } from "../refs/stale-ref-locks.ts";
 import { updateRef } from "../refs/ref-update.ts";
 import { WHOLE_OID } from "../objects/object-format.ts";
 import { readText } from "../files.ts";
+import { changedLeaves } from "../index/write-tree.ts";
 
 /** A commit to move HEAD to, with the message and identity for the reflog. */
 export type Advance = NonNullable<Journal["advance"]>;
@@ -267,9 +268,5 @@ function breakDeadLock(repository: Repository): void {
   }
 }
 
-function sameLeaves(a: readonly TreeLeaf[], b: readonly TreeLeaf[]): boolean {
-  return a.length === b.length && a.every((leaf, i) => {
-    const other = b[i]!;
-    return leaf.path === other.path && leaf.oid === other.oid && leaf.mode === other.mode;
-  });
-}
+const sameLeaves = (a: readonly TreeLeaf[], b: readonly TreeLeaf[]): boolean =>
+  changedLeaves(a, b).length === 0;

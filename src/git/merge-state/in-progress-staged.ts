@@ -5,7 +5,7 @@ import type { IndexEntry } from "../index/index-format.ts";
 import type { TreeLeaf } from "../index/tree-leaves.ts";
 import { parentOf } from "../worktree/work-tree.ts";
 
-const byPath = <T extends TreeLeaf>(leaves: readonly T[]) =>
+export const byPath = <T extends TreeLeaf>(leaves: readonly T[]): Map<string, T> =>
   new Map(leaves.map((leaf) => [leaf.path, leaf]));
 
 const isSame = (a?: TreeLeaf, b?: TreeLeaf): boolean => a?.oid === b?.oid && a?.mode === b?.mode;

@@ -24,14 +24,7 @@ export function refuseMissing(
   if (promisorOf(repository) === null) return;
   const wanted = new Set(leaves.filter(({ mode }) => !isGitlinkMode(mode)).map(({ oid }) => oid));
   const oids = objects.lacking?.([...wanted]) ?? [...wanted].filter((oid) => !objects.has(oid));
-  if (oids.length === 0) return;
-  throw new AgentqError(
-    "object-missing",
-    `${oids.length} blobs of the tree have not been fetched.`,
-    {
-      details: { oid: oids[0], oids },
-    },
-  );
+  throwIfMissing(oids, "blobs of the tree have not been fetched");
 }
 
 /** Checks that all blobs of a push are present. @throws `object-missing` with every missing id in details.oids */
@@ -42,12 +35,13 @@ export function refuseUnsendable(
   const oids = list.filter(({ oid, type }) => type === "blob" && !objects.has(oid)).map(({ oid }) =>
     oid
   );
+  throwIfMissing(oids, "blobs to be pushed have not been fetched");
+}
+
+/** @throws `object-missing` that counts `oids`, followed by `what`, unless there are none */
+export function throwIfMissing(oids: readonly Oid[], what: string): void {
   if (oids.length === 0) return;
-  throw new AgentqError(
-    "object-missing",
-    `${oids.length} blobs to be pushed have not been fetched.`,
-    {
-      details: { oid: oids[0], oids },
-    },
-  );
+  throw new AgentqError("object-missing", `${oids.length} ${what}.`, {
+    details: { oid: oids[0], oids },
+  });
 }

@@ -22,9 +22,9 @@ import { type CommitGraph, type CommitInfo, openCommitGraph } from "../history/c
 import type { ChunkedBlob } from "./chunked-blob.ts";
 import { parseCommitLinks } from "./commit.ts";
 import { namingObject } from "./object-size.ts";
-import { hashObject } from "./oid.ts";
+import { hashObject, wrongType } from "./oid.ts";
 import { openObjectSources } from "./object-sources.ts";
-import { largeBlob, type StoredBlob } from "./stored-blob.ts";
+import { largeBlob, type StoredBlob, wrongContent } from "./stored-blob.ts";
 import { storePack } from "../pack/pack-store.ts";
 import { tidyPacks } from "../pack/pack-tidy.ts";
 import { createSlicePool } from "../pack/pack-windows.ts";
@@ -153,13 +153,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
   function checked(oid: Oid, object: RawObject | StoredBlob | null, where: string) {
     if (object === null || "path" in object) return object;
     if (hashObject(object.type, object.data, format) === oid) return object;
-    throw new AgentqError(
-      "repository-corrupt",
-      `Object ${oid} in ${where} does not match its id.`,
-      {
-        details: { oid, path: where },
-      },
-    );
+    throw wrongContent(oid, where);
   }
 
   function read(oid: Oid): RawObject {
@@ -234,15 +228,7 @@ export function openObjectStore(objectsDir: string, options: ObjectStoreOptions 
       if (known) return known;
     }
     const object = read(oid);
-    if (object.type !== "commit") {
-      throw new AgentqError(
-        "repository-corrupt",
-        `Object ${oid} is a ${object.type}, not a commit.`,
-        {
-          details: { oid },
-        },
-      );
-    }
+    if (object.type !== "commit") throw wrongType(oid, object.type, "commit");
     const { parents, time } = parseCommitLinks(object.data, oid);
     return { parents: shallow.has(oid) ? [] : parents, time, generation: Infinity };
   }

@@ -1,5 +1,6 @@
 /** Object ids: hashes content, and converts between hex and the bytes stored in packs and trees. */
 import { Buffer } from "node:buffer";
+import { AgentqError } from "../../errors.ts";
 import { createHash, hash } from "../../platform/hash.ts";
 import type { ObjectFormat, ObjectType, Oid } from "../types.ts";
 import { formatOf, SHA1, WHOLE_OID } from "./object-format.ts";
@@ -29,6 +30,13 @@ const scratch: Buffer = Buffer.allocUnsafeSlow(SMALL + 32);
 /** Whether `oid` is the id of this content. */
 export function hasId(type: ObjectType, data: Uint8Array, oid: Oid): boolean {
   return hashObject(type, data, formatOf(oid)) === oid;
+}
+
+/** The error for an object that another one, or a ref, takes for the type `wanted`. */
+export function wrongType(oid: Oid, type: ObjectType, wanted: ObjectType): AgentqError {
+  return new AgentqError("repository-corrupt", `Object ${oid} is a ${type}, not a ${wanted}.`, {
+    details: { oid },
+  });
 }
 
 /** Returns the id at `offset` in hex. */

@@ -84,7 +84,11 @@ function* verified(
     yield content;
   }
   if (at === size && hasher.digest("hex") === oid) return;
-  throw new AgentqError("repository-corrupt", `Object ${oid} in ${path} does not match its id.`, {
+  throw wrongContent(oid, path);
+}
+
+export function wrongContent(oid: Oid, path: string): AgentqError {
+  return new AgentqError("repository-corrupt", `Object ${oid} in ${path} does not match its id.`, {
     details: { oid, path },
   });
 }

@@ -4,6 +4,7 @@ import type { ObjectStore } from "./odb.ts";
 import { isGitlinkMode, isTreeMode, parseTree } from "./tree.ts";
 import type { ObjectReader, Oid } from "../types.ts";
 import { nullOn } from "../null-on.ts";
+import { throwIfMissing } from "./missing-blobs.ts";
 
 /**
  * Copies the objects that `store` lacks from `source`, in one batch. It covers everything reachable from `tree` and
@@ -34,12 +35,7 @@ export function storeTree(
     };
     add(0o40000, tree);
     for (const { mode, oid } of others) add(mode, oid);
-    if (missing.size === 0) return;
     const oids = [...missing];
-    throw new AgentqError(
-      "object-missing",
-      `${oids.length} objects of the tree ${tree} are missing, ${oids[0]} first.`,
-      { details: { oid: oids[0], oids } },
-    );
+    throwIfMissing(oids, `objects of the tree ${tree} are missing, ${oids[0]} first`);
   });
 }

@@ -4,7 +4,7 @@
  */
 import { lstatSync, realpathSync, type Stats, statSync } from "node:fs";
 import { basename, dirname, isAbsolute, join, resolve } from "node:path";
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, type AgentqErrorOptions } from "../../errors.ts";
 import { readText, realPathOrNull } from "../files.ts";
 import type { Env } from "../config/config-sources.ts";
 
@@ -17,6 +17,9 @@ export interface Discovered {
   /** The value of GIT_WORK_TREE, if the repository was selected with GIT_DIR. */
   readonly workTree?: string;
 }
+
+const unusable = (path: string, message: string, options?: AgentqErrorOptions): AgentqError =>
+  new AgentqError("not-a-repository", message, { ...options, details: { path } });
 
 /** Stats `path`, following links. Returns undefined if it does not exist, including when a parent is a file. */
 function statOf(path: string): Stats | undefined {
@@ -58,10 +61,9 @@ function followGitFile(path: string): string {
   const large = (statOf(path)?.size ?? 0) > MAX_GIT_FILE;
   const match = large ? null : /^gitdir: (.*?)[\r\n]*$/s.exec(readText(path) ?? "");
   if (!match?.[1]) {
-    throw new AgentqError(
-      "not-a-repository",
+    throw unusable(
+      path,
       `${path} is ${large ? "too large to be a gitdir file" : "not a gitdir file"}.`,
-      { details: { path } },
     );
   }
   return resolve(dirname(path), match[1]);
@@ -113,14 +115,8 @@ export function discoverRepository(start: string, env: Env = {}): Discovered {
     if (statOf(gitDir)?.isFile()) gitDir = followGitFile(gitDir);
     const commonDir = gitDirectory(gitDir, env);
     if (commonDir === null) {
-      throw new AgentqError(
-        "not-a-repository",
-        `GIT_DIR names ${gitDir}, which is not a git repository.`,
-        {
-          hint: "Correct or unset GIT_DIR.",
-          details: { path: gitDir },
-        },
-      );
+      const message = `GIT_DIR names ${gitDir}, which is not a git repository.`;
+      throw unusable(gitDir, message, { hint: "Correct or unset GIT_DIR." });
     }
     return {
       gitDir,
@@ -133,16 +129,11 @@ export function discoverRepository(start: string, env: Env = {}): Discovered {
   try {
     directory = realpathSync(start);
   } catch (cause) {
-    throw new AgentqError("not-a-repository", `There is no directory ${start}.`, {
-      cause,
-      details: { path: start },
-    });
+    throw unusable(start, `There is no directory ${start}.`, { cause });
   }
   if (!isDirectory(directory)) {
-    throw new AgentqError("not-a-repository", `${start} is not a directory.`, {
-      hint: "Name the directory that the clone is in.",
-      details: { path: start },
-    });
+    const hint = "Name the directory that the clone is in.";
+    throw unusable(start, `${start} is not a directory.`, { hint });
   }
   const stop = ceilings(env);
   for (let at = directory;;) {
@@ -164,9 +155,7 @@ export function discoverRepository(start: string, env: Env = {}): Discovered {
     if (up === at || stop.has(up)) break;
     at = up;
   }
-  throw new AgentqError("not-a-repository", `${directory} is not in a git repository.`, {
-    details: { path: directory },
-  });
+  throw unusable(directory, `${directory} is not in a git repository.`);
 }
 
 /** The places where git looks for the repository that a path names, in its order. */
