@@ -8,6 +8,7 @@ import type { Enumerated } from "./enumerate.ts";
 import { reachable } from "./reachable.ts";
 import type { ObjectReader, Oid } from "../types.ts";
 import { isEmptyTree } from "../objects/object-format.ts";
+import { lowerBound } from "../lower-bound.ts";
 
 /** If new paths hold fewer bytes than this, sending them is cheaper than reading every directory. */
 const WORTH_A_LOOK = 32 * 1024;
@@ -73,12 +74,6 @@ class Bases {
   }
 
   #place(size: number): number {
-    let [low, high] = [0, this.#sorted.length];
-    while (low < high) {
-      const middle = low + high >> 1;
-      if (this.#sorted[middle]!.size <= size) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return lowerBound(this.#sorted.length, (i) => this.#sorted[i]!.size <= size);
   }
 }

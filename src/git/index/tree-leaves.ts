@@ -5,6 +5,7 @@ import type { IndexEntry } from "./index-format.ts";
 import { quotePath } from "../paths/path-quote.ts";
 import { isGitlinkMode, isSymlinkMode, isTreeMode, MODE, parseTree } from "../objects/tree.ts";
 import type { ObjectReader, Oid } from "../types.ts";
+import { lowerBound } from "../lower-bound.ts";
 
 /** A file, symbolic link or gitlink of a tree. Every {@link IndexEntry} is one. */
 export interface TreeLeaf {
@@ -80,7 +81,7 @@ export function expandTree(
   /** Takes the entries below `prefix` from the known index, if they are consistent with its TREE extension. */
   const takeKnown = (prefix: string, count: number): boolean => {
     const entries = known!.entries;
-    const from = lowerBound(entries, prefix);
+    const from = lowerBound(entries.length, (i) => entries[i]!.path < prefix);
     const to = from + count;
     if (count <= 0 || to > entries.length) return false;
     if (!entries[from]!.path.startsWith(prefix) || !entries[to - 1]!.path.startsWith(prefix)) {
@@ -123,16 +124,4 @@ export function canonicalMode(mode: number): number {
   if (isSymlinkMode(mode)) return MODE.symlink;
   if (isGitlinkMode(mode)) return MODE.gitlink;
   return (mode & 0o100) === 0 ? MODE.file : MODE.executable;
-}
-
-/** The index of the first entry whose path is not before `path`. */
-export function lowerBound(entries: readonly { readonly path: string }[], path: string): number {
-  let low = 0;
-  let high = entries.length;
-  while (low < high) {
-    const middle = (low + high) >>> 1;
-    if (entries[middle]!.path < path) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }

@@ -12,6 +12,7 @@ import { corrupt, crcOf, type PackSource, WINDOW } from "./pack-source.ts";
 import { type EntryTable, TYPES } from "./pack-write.ts";
 import type { ObjectFormat, ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
 import { SHA1 } from "../objects/object-format.ts";
+import { lowerBound } from "../lower-bound.ts";
 
 /** Non-delta objects larger than this are hashed as a stream instead of being held in memory. */
 const STREAMED = 16 * 1024 * 1024;
@@ -190,13 +191,8 @@ interface Frame {
 
 /** Finds the row before `end` whose entry starts at `offset`. Returns NONE if there is none. */
 function rowAt(offsets: Float64Array, end: number, offset: number): number {
-  let low = 0;
-  for (let high = end; low < high;) {
-    const middle = (low + high) >>> 1;
-    if (offsets[middle]! < offset) low = middle + 1;
-    else high = middle;
-  }
-  return low < end && offsets[low] === offset ? low : NONE;
+  const row = lowerBound(end, (i) => offsets[i]! < offset);
+  return row < end && offsets[row] === offset ? row : NONE;
 }
 
 /** For each base, given by its row or its id, a linked list of the rows of its deltas. */

@@ -19,6 +19,7 @@ import {
   type TableRecord,
   VALUE,
 } from "./format.ts";
+import { lowerBound } from "../../lower-bound.ts";
 
 /** A table is of a kind that this version cannot read. The message completes the sentence "The table …". */
 export class UnsupportedTable extends Error {}
@@ -82,7 +83,7 @@ export function openTable(source: TableSource): Table {
     for (let at = index; index > 0 && at < end;) {
       const { type, records, next } = blockAt(at, end);
       if (type !== INDEX_BLOCK) throw new FormatError("its index is missing");
-      const entry = records[lowerBound(records, key)];
+      const entry = records[firstFrom(records, key)];
       if (entry !== undefined) return descend(at, entry);
       at = next;
     }
@@ -96,7 +97,7 @@ export function openTable(source: TableSource): Table {
         }
         if (block.type !== INDEX_BLOCK) return at;
         above = at;
-        ({ number: at, key: last } = block.records[lowerBound(block.records, key)]!);
+        ({ number: at, key: last } = block.records[firstFrom(block.records, key)]!);
       }
     }
   }
@@ -112,7 +113,7 @@ export function openTable(source: TableSource): Table {
       if (type !== section) throw new FormatError("a block is in the wrong section");
       if (records[0]!.key <= previous) throw new FormatError("its blocks are not sorted");
       checkCost(total += cost);
-      for (let i = lowerBound(records, first); i < records.length; i++) {
+      for (let i = firstFrom(records, first); i < records.length; i++) {
         if (!matches(records[i]!.key)) return found;
         found.push(records[i]!);
       }
@@ -295,12 +296,5 @@ function checkCost(bytes: number): void {
 }
 
 /** The index of the first record whose key is at least `key`. */
-function lowerBound(records: readonly TableRecord[], key: string): number {
-  let [low, high] = [0, records.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (records[middle]!.key < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
-}
+const firstFrom = (records: readonly TableRecord[], key: string): number =>
+  lowerBound(records.length, (i) => records[i]!.key < key);
