@@ -9,7 +9,6 @@ import { checkBranchName, checkRefName, isRefName } from "../../src/git/refs/ref
 import { setSymbolicRef, updateRef } from "../../src/git/refs/ref-update.ts";
 import { openRepository } from "../../src/git/repository/repository.ts";
 import { commit, git, makeRepo, tempDir, tryGit } from "../helpers/git.ts";
-import { resolveRef } from "../../src/git/refs/refs.ts";
 
 const code = (wanted: string) => (error: unknown) => {
   assert.ok(isAgentqError(error), String(error));
@@ -166,14 +165,10 @@ describe("reading refs", () => {
     git(dir, "symbolic-ref", "refs/heads/unborn", "refs/heads/nothing");
     git(dir, "symbolic-ref", "refs/heads/round", "refs/heads/round2");
     git(dir, "symbolic-ref", "refs/heads/round2", "refs/heads/round");
-    const repository = openRepository(dir);
-    const { refs } = repository;
+    const { refs } = openRepository(dir);
     assert.deepEqual(refs.read("refs/remotes/origin/HEAD"), { target: "refs/heads/a" });
     assert.equal(refs.get("refs/remotes/origin/HEAD"), git(dir, "rev-parse", "a"));
-    assert.deepEqual(resolveRef(repository, "refs/heads/unborn"), {
-      name: "refs/heads/nothing",
-      oid: null,
-    });
+    assert.deepEqual(refs.resolve("refs/heads/unborn"), { name: "refs/heads/nothing", oid: null });
     assert.throws(() => refs.get("refs/heads/round"), code("repository-corrupt"));
     rmSync(join(dir, ".git/refs/heads/round"));
     rmSync(join(dir, ".git/refs/heads/round2"));

@@ -254,6 +254,8 @@ function unlessBroken<T>(read: () => T): T | undefined {
 export interface RefStore {
   /** Reads a ref without following symbolic refs. Returns null if it does not exist. */
   read(name: string): RefValue | null;
+  /** Reads a ref and follows symbolic refs. Returns null if it does not exist. */
+  resolve(name: string): ResolvedRef | null;
   /** Returns the object id that the ref resolves to, or null if there is none. */
   get(name: string): Oid | null;
   list(...prefixes: string[]): Ref[];
@@ -262,6 +264,7 @@ export interface RefStore {
 export function openRefStore(dirs: RefDirectories): RefStore {
   return {
     read: (name) => readRefUncached(dirs, name),
+    resolve: (name) => resolveRef(dirs, name),
     get: (name) => resolveRef(dirs, name)?.oid ?? null,
     list: (...prefixes) => listRefs(dirs, prefixes),
   };
