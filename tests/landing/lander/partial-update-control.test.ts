@@ -4,14 +4,11 @@ import { describe, test } from "node:test";
 import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import type { RefUpdate } from "../../../src/git/types.ts";
 import { readControl } from "../../../src/landing/queue/lease/control.ts";
-import {
-  cancelTicket,
-  pauseQueue,
-  resumeQueue,
-} from "../../../src/landing/queue/lease/operator.ts";
+import { pauseQueue, resumeQueue } from "../../../src/landing/queue/lease/operator.ts";
 import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
 import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
 import { statusOf } from "../../../src/landing/reports/documents/status.ts";
+import { cancelTicket } from "../cancel.ts";
 import { fakeCommit } from "../fake-origin.ts";
 import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "../scene.ts";
 

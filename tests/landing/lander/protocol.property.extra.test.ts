@@ -14,11 +14,7 @@ import {
   type ResultEntry,
   type TicketEntry,
 } from "../../../src/landing/queue/chain/chain.ts";
-import {
-  cancelTicket,
-  pauseQueue,
-  resumeQueue,
-} from "../../../src/landing/queue/lease/operator.ts";
+import { pauseQueue, resumeQueue } from "../../../src/landing/queue/lease/operator.ts";
 import type { ElectionOptions } from "../../../src/landing/lander/loop/lander-options.ts";
 import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
 import { waitForTicket } from "../../../src/landing/lander/loop/wait-for-ticket.ts";
@@ -26,6 +22,7 @@ import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
 import type { Lock } from "../../../src/landing/queue/chain/messages.ts";
 import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
 import { size } from "../../helpers/size.ts";
+import { cancelTicket } from "../cancel.ts";
 import { createFakeOrigin, fakeCommit, type FakeOrigin, type PushFault } from "../fake-origin.ts";
 import { createFakeWorkspace } from "../fake-workspace.ts";
 import { withRunner } from "../inline-runner.ts";

@@ -5,12 +5,13 @@ import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import { isAncestor } from "../../../src/git/history/history.ts";
 import type { ObjectReader, Oid, RefUpdate } from "../../../src/git/types.ts";
 import { type Control, readControl } from "../../../src/landing/queue/lease/control.ts";
-import { cancelTicket, pauseQueue } from "../../../src/landing/queue/lease/operator.ts";
+import { pauseQueue } from "../../../src/landing/queue/lease/operator.ts";
 import { landQueue } from "../../../src/landing/lander/loop/land-queue.ts";
 import { type PushedNot, pushOnce } from "../../../src/landing/queue/chain/push.ts";
 import { createRetry, PATIENCE_MS } from "../../../src/landing/queue/chain/push-retry.ts";
 import { readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
 import { statusOf } from "../../../src/landing/reports/documents/status.ts";
+import { cancelTicket } from "../cancel.ts";
 import { fakeCommit, type PushFault } from "../fake-origin.ts";
 import { BRANCH, DONE, LOCK, reasons, type Scene, scene } from "../scene.ts";
 

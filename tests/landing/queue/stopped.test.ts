@@ -3,10 +3,11 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { AgentqError } from "../../../src/errors.ts";
 import { readControl } from "../../../src/landing/queue/lease/control.ts";
-import { cancelTicket, pauseQueue } from "../../../src/landing/queue/lease/operator.ts";
+import { pauseQueue } from "../../../src/landing/queue/lease/operator.ts";
 import { enqueue } from "../../../src/landing/clone/enqueue/enqueue.ts";
 import { openQueue, readSnapshot } from "../../../src/landing/queue/chain/snapshot.ts";
 import { systemClock } from "../../../src/platform/clock.ts";
+import { cancelTicket } from "../cancel.ts";
 import { createFakeOrigin, fakeCommit, type PushFault } from "../fake-origin.ts";
 
 async function makeQueue() {

@@ -73,40 +73,10 @@ async function changeControl(
   }
 }
 
-/**
- * Cancels a ticket, so that it never lands. Returns its result if it already has one.
- * @throws `ticket-unknown`; `usage` if the host is landing the ticket already
- */
-export async function cancelTicket(
-  queue: Queue,
-  snapshot: Snapshot,
-  ticket: number,
-  options: ControlOptions,
-): Promise<ResultEntry | null> {
-  const outcome = await requestCancel(queue, snapshot, ticket, options);
-  if (outcome !== "announced") return outcome === "cancelled" ? null : outcome;
-  throw new AgentqError(
-    "usage",
-    `it is too late to cancel ticket ${ticket}: the host is landing it`,
-    {
-      hint: `Once it has landed, undo it with ${spell("revert", ticket, queue.flags)}.`,
-    },
-  );
-}
-
+/** `announced` means that the host is landing the ticket already. A ticket that has a result keeps it. */
 type CancelOutcome = "cancelled" | "announced" | ResultEntry;
 
-/** Like {@link cancelTicket}, but answers `announced` if the host is landing the ticket already. */
-export async function requestCancel(
-  queue: Queue,
-  snapshot: Snapshot,
-  ticket: number,
-  options: ControlOptions,
-): Promise<CancelOutcome> {
-  return (await requestCancels(queue, snapshot, [ticket], options)).get(ticket)!;
-}
-
-/** Cancels the tickets with one lock entry, and returns the outcome for each. */
+/** Cancels the tickets with one lock entry, and returns the outcome for each. @throws `ticket-unknown` */
 export async function requestCancels(
   queue: Queue,
   snapshot: Snapshot,
