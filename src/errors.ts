@@ -136,3 +136,22 @@ export class AgentqError extends Error {
 export function isAgentqError(error: unknown, ...codes: ErrorCode[]): error is AgentqError {
   return error instanceof AgentqError && (codes.length === 0 || codes.includes(error.code));
 }
+
+/** What `work` returns, or `fallback` if it throws an {@link AgentqError}, with one of `codes` if any are given. */
+export function orElse<T>(fallback: T, work: () => T, ...codes: ErrorCode[]): T {
+  try {
+    return work();
+  } catch (error) {
+    if (!isAgentqError(error, ...codes)) throw error;
+    return fallback;
+  }
+}
+
+/** Ignores every error. It is for work that nothing depends on, such as writing a cache or removing leftovers. */
+export function attempt<T>(work: () => T): T | undefined {
+  try {
+    return work();
+  } catch {
+    return undefined;
+  }
+}

@@ -4,12 +4,13 @@
  */
 import fs from "node:fs";
 import { basename, join } from "node:path";
+import { attempt } from "../../../errors.ts";
 import { ownerLiveness, readLock } from "../../../git/transport/file/ref-lock.ts";
 import { emptyWorktree } from "../../../git/worktree/worktree-empty.ts";
 import { takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { randomBytes } from "../../../platform/hash.ts";
-import { attempt, isOrphan } from "../../queue/objects/owner.ts";
+import { isOrphan } from "../../queue/objects/owner.ts";
 
 export { recordOwner } from "../../queue/objects/owner.ts";
 

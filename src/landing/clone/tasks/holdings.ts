@@ -1,5 +1,5 @@
 /** Finds which of a candidate's commits belong to which task. Git records no identity, so rewrites come from the reflog. */
-import { isAgentqError } from "../../../errors.ts";
+import { orElse } from "../../../errors.ts";
 import { commitsBetween, isAncestor } from "../../../git/history/history.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -34,14 +34,7 @@ export interface Holding {
 export const endOf = ({ commits }: Holding): Oid => commits.at(-1)!;
 
 /** A shallow or partial clone may lack objects, which must not stop a submit. */
-export function orElse<T>(fallback: T, read: () => T): T {
-  try {
-    return read();
-  } catch (error) {
-    if (!isAgentqError(error)) throw error;
-    return fallback;
-  }
-}
+export { orElse };
 
 export const holds = ({ objects }: Repository, commit: Oid, ancestor: Oid): boolean =>
   orElse(false, () => isAncestor(objects, ancestor, commit));

@@ -1,7 +1,7 @@
 /** Tells the commits that a clone has made from those that it has fetched. Only its refs, reflogs and `shallow` count. */
 import fs from "node:fs";
 import { join } from "node:path";
-import { isAgentqError } from "../../../errors.ts";
+import { orElse } from "../../../errors.ts";
 import { commitInfo } from "../../../git/history/history.ts";
 import { isOid } from "../../../git/objects/oid.ts";
 import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
@@ -38,14 +38,8 @@ interface Sighting {
 
 /** A commit of which nothing is recorded is in neither list. */
 export function sortByOrigin(clone: Repository, commits: readonly Oid[]): Fetched {
-  const parentsOf = (oid: Oid): readonly Oid[] => {
-    try {
-      return commitInfo(clone.objects, oid).parents;
-    } catch (error) {
-      if (!isAgentqError(error)) throw error;
-      return [];
-    }
-  };
+  const parentsOf = (oid: Oid): readonly Oid[] =>
+    orElse([], () => commitInfo(clone.objects, oid).parents);
   const made = new Set<Oid>();
   const isUnexplained = (oid: Oid): boolean => !made.has(oid);
   const entries: ReflogEntry[] = [];
@@ -92,12 +86,7 @@ export function sortByOrigin(clone: Repository, commits: readonly Oid[]): Fetche
 
 /** A commit that the clone lacks counts as the oldest. */
 function timeOf({ objects }: Repository, oid: Oid): number {
-  try {
-    return commitInfo(objects, oid).time;
-  } catch (error) {
-    if (!isAgentqError(error)) throw error;
-    return 0;
-  }
+  return orElse(0, () => commitInfo(objects, oid).time);
 }
 
 /** A removed worktree takes its reflog along, but that of its branch stays. */

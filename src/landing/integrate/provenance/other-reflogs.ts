@@ -1,6 +1,6 @@
 /** Reads the reflogs that tell what was done in the clone's other worktrees, including those that were removed. */
 import { readdirSync } from "node:fs";
-import { isAgentqError } from "../../../errors.ts";
+import { orElse } from "../../../errors.ts";
 import { commitInfo, type CommitReader } from "../../../git/history/history.ts";
 import { readReflog, type ReflogEntry } from "../../../git/refs/reflog.ts";
 import type { RefDirectories } from "../../../git/refs/refs.ts";
@@ -40,12 +40,7 @@ export const newest = (objects: CommitReader, commits: readonly Oid[], count: nu
 
 /** Somebody else's worktree, which may be damaged or private, must not stop a submit. */
 function readIfPossible(dirs: RefDirectories, name: string): Reflog {
-  try {
-    return readReflog(dirs, name).slice(0, MAX_ENTRIES);
-  } catch (error) {
-    if (isAgentqError(error)) return [];
-    throw error;
-  }
+  return orElse([], () => readReflog(dirs, name).slice(0, MAX_ENTRIES));
 }
 
 function subdirectories(path: string): string[] {

@@ -2,7 +2,7 @@
  * Finds the rebased branch that a commit was copied from. Git does not record the source of `git merge --squash` or of a
  * cherry-pick, so this compares the changes. The answer may make the gate ask, and must decide nothing else.
  */
-import { isAgentqError } from "../../../errors.ts";
+import { orElse } from "../../../errors.ts";
 import { type CommitReader, isAncestor, mergeBases } from "../../../git/history/history.ts";
 import type { Oid } from "../../../git/types.ts";
 import { mergeTrees } from "../../../merge/merge-trees.ts";
@@ -104,10 +104,5 @@ export function bringsIn(objects: CommitReader, commit: Oid, base: Oid, head: Oi
 
 /** A topic with missing objects must not keep the gate from judging the task's own rebases. */
 function unlessMissing<T>(otherwise: NoInfer<T>, find: () => T): T {
-  try {
-    return find();
-  } catch (error) {
-    if (isAgentqError(error, "object-missing")) return otherwise;
-    throw error;
-  }
+  return orElse(otherwise, find, "object-missing");
 }

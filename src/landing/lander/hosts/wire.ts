@@ -1,6 +1,6 @@
 /** Exchanges JSON with a host, under git's proxy, TLS and header settings for the remote. It follows no redirect. */
 import { Buffer } from "node:buffer";
-import { AgentqError } from "../../../errors.ts";
+import { AgentqError, attempt } from "../../../errors.ts";
 import type { GitConfig } from "../../../git/config/config.ts";
 import { createHttpClient } from "../../../git/transport/http/client.ts";
 import { type ConnectOptions, connector } from "../../../git/transport/http/connect.ts";
@@ -96,7 +96,7 @@ export function openWire(home: URL, options: ConnectOptions, hasExtraHeaders = t
       return {
         status: response.status,
         headers: response.headers,
-        json: parse(text),
+        json: attempt(() => JSON.parse(text)),
         // Half a line could hold half a secret, which would not be recognized.
         ...(isLog &&
           { text: isCut ? text.replace(/^.*/, "[The start of the log is left out.]") : text }),
@@ -104,12 +104,4 @@ export function openWire(home: URL, options: ConnectOptions, hasExtraHeaders = t
     },
     close: () => client.close(),
   };
-}
-
-function parse(text: string): unknown {
-  try {
-    return JSON.parse(text);
-  } catch {
-    return undefined;
-  }
 }

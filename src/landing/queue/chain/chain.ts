@@ -6,7 +6,7 @@
  * they are cached. Reads check that ticket numbers are consecutive, and that the second parent is a ticket's
  * candidate or a result's landed commit.
  */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { AgentqError, isAgentqError, orElse } from "../../../errors.ts";
 import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
 import { createPrefetchCache, createReadAheadWindow } from "./prefetch-cache.ts";
 import type { NewCommit } from "./chain-commit.ts";
@@ -289,20 +289,11 @@ function key(chain: ChainName, oid: Oid): string {
   return `${chain} ${oid}`;
 }
 
-function statOrNull(objects: ObjectReader, oid: Oid) {
-  try {
-    return objects.stat(oid);
-  } catch (error) {
-    if (isAgentqError(error, "object-missing")) return null;
-    throw error;
-  }
-}
-
 /** Reads from an origin on disk. It checks sizes first, so a huge object is never loaded. */
 function contentsIn(objects: ObjectReader, wanted: readonly Wanted[]): Map<Oid, Uint8Array> {
   const found = new Map<Oid, Uint8Array>();
   for (const { chain, oid } of wanted) {
-    const stat = statOrNull(objects, oid);
+    const stat = orElse(null, () => objects.stat(oid), "object-missing");
     if (stat === null) continue;
     const { type, size } = stat;
     if (type !== "commit") throw corruptChain(chain, oid, `is a ${type}, not a commit`);

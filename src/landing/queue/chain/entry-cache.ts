@@ -10,6 +10,7 @@
 import { Buffer } from "node:buffer";
 import { existsSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { attempt } from "../../../errors.ts";
 import { hasId, isOid } from "../../../git/objects/oid.ts";
 import type { Oid } from "../../../git/types.ts";
 import { randomBytes } from "../../../platform/hash.ts";
@@ -77,14 +78,9 @@ export function openEntryCache(file: string): EntryCache {
 
 function readEntries(file: string): Map<Oid, Buffer> {
   const entries = new Map<Oid, Buffer>();
-  let data: Buffer<ArrayBuffer>;
-  try {
-    const bytes = readPlainFile(file, { limit: MAX_FILE_BYTES });
-    if (bytes === null) return entries;
-    data = Buffer.from(bytes.buffer as ArrayBuffer, bytes.byteOffset, bytes.byteLength);
-  } catch {
-    return entries;
-  }
+  const bytes = attempt(() => readPlainFile(file, { limit: MAX_FILE_BYTES }));
+  if (!bytes) return entries;
+  const data = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
   if (!data.subarray(0, MAGIC.length).equals(MAGIC)) return entries;
   for (let at = MAGIC.length; at < data.length;) {
     const space = data.indexOf(" ", at);
@@ -106,10 +102,6 @@ function replace(file: string, base: string | null, data: Uint8Array): void {
     writeFileSync(part, data, { mode: 0o600, flag: "wx" });
     renameSync(part, file);
   } catch {
-    try {
-      unlinkSync(part);
-    } catch {
-      // It was never created.
-    }
+    attempt(() => unlinkSync(part));
   }
 }

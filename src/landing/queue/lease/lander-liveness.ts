@@ -14,6 +14,7 @@
 import { existsSync, readdirSync, renameSync, unlinkSync, writeFileSync } from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
+import { attempt } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import { randomBytes } from "../../../platform/hash.ts";
 import { isProcessAlive, type Liveness, processIdentity } from "../../../platform/process/host.ts";
@@ -82,7 +83,7 @@ export function landerLiveness(
     const mark = shown!.life?.mark ?? null;
     replace(shown!.path, { mark, process: processIdentity(), ...more } satisfies Note);
   };
-  const make = (): void => makeBelowState(state, directory);
+  const make = (): void => void makeBelow(existsSync(state) ? state : null, directory, 0o700);
 
   return {
     show(me) {
@@ -105,12 +106,8 @@ export function landerLiveness(
       shown = null;
     },
     leave() {
-      if (shown === null) return;
-      try {
-        note({ isLeft: true });
-      } catch {
-        // Others will notice when this process ends.
-      }
+      // If this fails, others will notice when this process ends.
+      if (shown !== null) attempt(() => note({ isLeft: true }));
     },
     ask(holder) {
       if (!PARTICIPANT.test(holder)) return "unknown";
@@ -119,13 +116,11 @@ export function landerLiveness(
       return noted.isLeft ? "left" : livenessOf(directory, noted);
     },
     neighbour() {
-      try {
-        return readdirSync(directory).find((name) =>
+      return attempt(() =>
+        readdirSync(directory).find((name) =>
           join(directory, name) !== shown?.path && this.ask(name) === "alive"
-        );
-      } catch {
-        // No lander has run on this machine.
-      }
+        )
+      );
     },
     tidy() {
       try {
@@ -185,18 +180,11 @@ function askOtherQueues(landers: string, holder: string): Liveness | "left" {
   return "unknown";
 }
 
-function makeBelowState(state: string, directory: string): void {
-  makeBelow(existsSync(state) ? state : null, directory, 0o700);
-}
-
 function read<T>(path: string, schema: z.ZodMiniType<T>): T | null {
-  try {
+  return attempt(() => {
     const bytes = readPlainFile(path, { limit: MAX_BYTES });
-    if (bytes === null) return null;
-    return schema.parse(JSON.parse(new TextDecoder().decode(bytes)));
-  } catch {
-    return null;
-  }
+    return bytes && schema.parse(JSON.parse(new TextDecoder().decode(bytes)));
+  }) ?? null;
 }
 
 function replace(path: string, value: unknown): void {
@@ -210,10 +198,4 @@ function replace(path: string, value: unknown): void {
   }
 }
 
-function remove(path: string): void {
-  try {
-    unlinkSync(path);
-  } catch {
-    // It is already gone or cannot be removed.
-  }
-}
+const remove = (path: string): void => attempt(() => unlinkSync(path));

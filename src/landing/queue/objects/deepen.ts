@@ -1,5 +1,5 @@
 /** Finds where a shallow clone's history ends, and moves that end back. */
-import { isAgentqError } from "../../../errors.ts";
+import { orElse } from "../../../errors.ts";
 import { enumerate } from "../../../git/history/enumerate.ts";
 import { commitsBetween } from "../../../git/history/history.ts";
 import { changeShallow } from "../../../git/history/shallow-file.ts";
@@ -45,14 +45,12 @@ export async function deepenToForks(
   const { objects } = clone;
   const wants = [tip, ...commits];
   function reachesFork(commit: Oid): boolean {
-    try {
-      return commitsBetween(objects, tip, commit).every((oid) =>
-        objects.commitInfo(oid).parents.length > 0
-      );
-    } catch (error) {
-      if (!isAgentqError(error, "object-missing")) throw error;
-      return false;
-    }
+    const hasParents = (oid: Oid): boolean => objects.commitInfo(oid).parents.length > 0;
+    return orElse(
+      false,
+      () => commitsBetween(objects, tip, commit).every(hasParents),
+      "object-missing",
+    );
   }
   /** The wants whose history is complete down to the recorded boundary. */
   let present: Oid[] = [];

@@ -5,8 +5,9 @@
 import fs from "node:fs";
 import { dirname, join } from "node:path";
 import * as z from "zod/mini";
+import { attempt } from "../../../errors.ts";
 import { removeAbandoned, temporaryPath } from "../../../platform/fs/temporary.ts";
-import { attempt, isOrphan } from "./owner.ts";
+import { isOrphan } from "./owner.ts";
 
 const DAY_MS = 24 * 3600_000;
 /** The most that one call removes. The next one continues. */

@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
+import { attempt } from "../../../errors.ts";
 import { nodeOs } from "../../../platform/builtins.ts";
 import { mountView } from "../../../platform/fs/mount.ts";
 import { hash } from "../../../platform/hash.ts";
@@ -40,12 +41,3 @@ const digestOf = (view: string): string => hash("sha256", view);
 
 const readOwner = (directory: string): string | undefined =>
   attempt(() => fs.readFileSync(join(directory, OWNER), "utf8"));
-
-/** Ignores errors: a directory may be gone, be in use again, or belong to another user. */
-export function attempt<T>(work: () => T): T | undefined {
-  try {
-    return work();
-  } catch {
-    return undefined;
-  }
-}

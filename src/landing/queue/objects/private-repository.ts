@@ -8,6 +8,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { attempt } from "../../../errors.ts";
 import { initRepository } from "../../../git/repository/init.ts";
 import { withLock } from "../../../git/refs/ref-update.ts";
 import { SHA1 } from "../../../git/objects/object-format.ts";
@@ -47,11 +48,8 @@ export function ensurePrivateRepository(
     fs.rmSync(made, { recursive: true, force: true });
     if (!isUsable(directory, format)) throw error;
   }
-  try {
-    fs.rmSync(old, { recursive: true, force: true });
-  } catch {
-    // A check may still be writing there. A later run tries again.
-  }
+  // A check may still be writing there. A later run tries again.
+  attempt(() => fs.rmSync(old, { recursive: true, force: true }));
 }
 
 /** An id that changes when the private repository is recreated. Null for a clone. */

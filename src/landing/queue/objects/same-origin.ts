@@ -1,6 +1,6 @@
 /** Decides whether two names or URLs mean the same origin. */
 import { existsSync } from "node:fs";
-import { isAgentqError } from "../../../errors.ts";
+import { orElse } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { originUrl } from "../../../git/transport/origin.ts";
 import { parseRemoteUrl } from "../../../git/transport/remote.ts";
@@ -8,12 +8,7 @@ import { withoutLinks } from "../../../platform/fs/directory.ts";
 
 /** Whether `remote`, a name or URL, resolves in `clone` to the origin at `url`. */
 export function leadsTo(clone: Repository, remote: string, url: string): boolean {
-  try {
-    return isSameOrigin(originUrl(clone, remote), url);
-  } catch (error) {
-    if (isAgentqError(error)) return false;
-    throw error;
-  }
+  return orElse(false, () => isSameOrigin(originUrl(clone, remote), url));
 }
 
 /**
