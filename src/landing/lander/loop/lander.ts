@@ -164,7 +164,7 @@ async function step(
       const view = await observe(session, snapshot, lock, now, signal);
       if (view.work) {
         rememberFront(session, view.work);
-        session.seat.held()?.setShared?.(view.work.mode === "shared");
+        session.seat.held()?.setShared(view.work.mode === "shared");
         await session.options.onTrain?.(...seenTrain(session, snapshot, view.work));
       }
       let next: Next = snapshot;

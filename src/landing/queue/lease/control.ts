@@ -10,6 +10,7 @@ import type { LockEntry } from "../chain/chain.ts";
 import { chainCommit, type NewCommit } from "../chain/chain-commit.ts";
 import type { Announcement, Restriction } from "../chain/message-schemas.ts";
 import { type Lock, NO_TIP, type Paused } from "../chain/messages.ts";
+import { type Pushed, pushOnce, type PushRequest } from "../chain/push.ts";
 import type { Queue } from "../chain/snapshot.ts";
 
 /** The lock chain's state, apart from its holder. */
@@ -111,10 +112,30 @@ export async function readControl(
   return NO_CONTROL;
 }
 
+export interface NewLockEntry {
+  readonly holder: string | null;
+  readonly by: string;
+  readonly at: number;
+  readonly control: Control;
+}
+
+/** Appends an entry to the lock chain, leased on `head`, in one push with the updates of `more`. */
+export async function pushLockEntry(
+  queue: Queue,
+  head: Oid | null,
+  entry: NewLockEntry,
+  more: Partial<PushRequest> = {},
+): Promise<{ pushed: Pushed; made: NewCommit }> {
+  const made = await lockCommit(head, entry, queue.format);
+  const updates = [...more.updates ?? [], { ref: queue.names.lock, old: head, new: made.oid }];
+  const commits = [...more.commits ?? [], made];
+  return { pushed: await pushOnce(queue, { ...more, updates, commits }), made };
+}
+
 /** The commit of a lock entry after `head`. `format` must be given if `head` may be null. */
 export function lockCommit(
   head: Oid | null,
-  entry: { holder: string | null; by: string; at: number; control: Control },
+  entry: NewLockEntry,
   format?: ObjectFormat,
 ): Promise<NewCommit> {
   const { published, announced } = entry.control;

@@ -3,10 +3,9 @@ import { type Clock, throwIfAborted } from "../../../platform/clock.ts";
 import { AgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { LockEntry } from "../chain/chain.ts";
-import type { NewCommit } from "../chain/chain-commit.ts";
-import { type Control, lockCommit, readControl } from "./control.ts";
+import { type Control, pushLockEntry, readControl } from "./control.ts";
 import { mayPass } from "../chain/passing-refusal.ts";
-import { pushOnce } from "../chain/push.ts";
+import type { Pushed, PushRequest } from "../chain/push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "../chain/snapshot.ts";
 import { watchWeaveTickets, WEAVE_TTL_MS } from "./weave.ts";
 import { isRateLimit } from "../../../git/transport/protocol/rate-limit.ts";
@@ -57,17 +56,15 @@ export interface HeldLock {
   /** Sets the listener for control entries written by others. */
   onControl(listener: ((control: Control) => void) | null): void;
   /** Says whether runs go on without the lock. If so, it is renewed half as often while the origin throttles. */
-  setShared?(isShared: boolean): void;
+  setShared(isShared: boolean): void;
   /** Runs `work` between renewals. All code that reads or moves the head must use this. */
   exclusive<T>(work: () => Promise<T>): Promise<T>;
   /** Reads a snapshot that includes our pushes, unless a replica lags too long. Inside `exclusive` only. */
   read(signal: AbortSignal): Promise<Snapshot>;
   /** Adopts the lock state in a snapshot. Returns false if the lock is lost. Inside `exclusive` only. */
   observe(snapshot: Snapshot): Promise<boolean>;
-  /** Creates the next lock entry with us as the holder. Push it with a lease on `head()`. */
-  renewal(control: Control): Promise<NewCommit>;
-  /** Records that an entry from `renewal` was pushed and is now the head. */
-  renewed(entry: NewCommit, control: Control): Promise<void>;
+  /** Pushes the next lock entry with us as the holder, together with `more`. Inside `exclusive` only. */
+  push(control: Control, more?: PushRequest): Promise<Pushed>;
   /**
    * Releases the lock. It never throws, because an unreleased lock expires.
    * @returns whether the origin's lock no longer names us
@@ -158,19 +155,14 @@ export function hold(
       if (lost.signal.aborted) return false;
       observed = snapshot;
       if (snapshot.lockHead === head) return true;
-      if (holderOf(snapshot.lock) !== me) {
+      const holder = holderOf(snapshot.lock);
+      if (holder !== me) {
         isReleased = true;
-        lose(
-          new AgentqError(
-            "lease-lost",
-            holderOf(snapshot.lock) === null
-              ? "the lock was released by another process; nothing was published"
-              : `the lock was taken over by ${
-                describeProcess(holderOf(snapshot.lock)!)
-              }; nothing was published`,
-            { details: { holder: holderOf(snapshot.lock) } },
-          ),
-        );
+        const how = holder === null
+          ? "released by another process"
+          : `taken over by ${describeProcess(holder)}`;
+        const message = `the lock was ${how}; nothing was published`;
+        lose(new AgentqError("lease-lost", message, { details: { holder } }));
         return false;
       }
       // We still hold it. The new head is a control entry, or our own push whose response was lost.
@@ -181,14 +173,10 @@ export function hold(
       listener?.(control);
       return true;
     },
-    renewal: (next) =>
-      lockCommit(head, { holder: me, by: me, at: clock.wall(), control: { ...next, ttl } }),
-    async renewed(entry, next) {
-      earlier = [head, ...earlier].slice(0, EARLIER_HEADS);
-      head = entry.oid;
-      control = next;
-      renewedAt = clock.monotonic();
-      await queue.chains.remember("lock", entry);
+    async push(next, more) {
+      const pushed = await pushRenewal(next, more);
+      if (pushed.status === "won") control = next;
+      return pushed;
     },
     async release(signal) {
       stop.abort();
@@ -201,18 +189,26 @@ export function hold(
     },
   };
 
+  /** It leaves `control` alone, because the holder may replace that during a renewal. */
+  async function pushRenewal(next: Control, more?: Partial<PushRequest>): Promise<Pushed> {
+    const entry = { holder: me, by: me, at: clock.wall(), control: { ...next, ttl } };
+    const { pushed, made } = await pushLockEntry(queue, head, entry, more);
+    if (pushed.status !== "won") return pushed;
+    earlier = [head, ...earlier].slice(0, EARLIER_HEADS);
+    head = made.oid;
+    renewedAt = clock.monotonic();
+    await queue.chains.remember("lock", made);
+    return pushed;
+  }
+
   /** Retries through a brief outage, because an unreleased lock blocks everyone for a ttl. */
   async function pushRelease(signal?: AbortSignal): Promise<void> {
     for (let attempt = 0; attempt < RELEASE_ATTEMPTS && !lost.signal.aborted; attempt++) {
       if (attempt > 0) await clock.sleep(RELEASE_RETRY_MS * attempt, signal);
       throwIfAborted(signal);
       try {
-        const made = await lockCommit(head, { holder: null, by: me, at: clock.wall(), control });
-        const pushed = await pushOnce(queue, {
-          updates: [{ ref: queue.names.lock, old: head, new: made.oid }],
-          commits: [made],
-          ...(signal && { signal }),
-        });
+        const entry = { holder: null, by: me, at: clock.wall(), control };
+        const { pushed, made } = await pushLockEntry(queue, head, entry, { signal });
         if (pushed.status === "won") {
           isReleased = true;
           await queue.chains.remember("lock", made);
@@ -229,15 +225,9 @@ export function hold(
   async function renew(): Promise<number> {
     const soon = Math.min(ttl / 10, 1000);
     try {
-      const entry = await lock.renewal(control);
       const asked = clock.monotonic();
-      const pushed = await pushOnce(queue, {
-        updates: [{ ref: queue.names.lock, old: head, new: entry.oid }],
-        commits: [entry],
-        isDeferrable: true,
-      });
+      const pushed = await pushRenewal(control, { isDeferrable: true });
       if (pushed.status === "won") {
-        await lock.renewed(entry, control);
         renewedAt = asked;
         return ttl / 3;
       }

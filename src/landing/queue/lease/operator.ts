@@ -6,12 +6,13 @@ import { AgentqError } from "../../../errors.ts";
 import { parseCommitLinks } from "../../../git/objects/commit.ts";
 import type { Oid } from "../../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
-import { type Control, isAnnounced, lockCommit, readControl, settled } from "./control.ts";
+import { type Control, isAnnounced, pushLockEntry, readControl, settled } from "./control.ts";
 import type { Paused } from "../chain/messages.ts";
-import { afterPush, chainHolds, foundAfterStop, pushOnce, toFindOut } from "../chain/push.ts";
+import { afterPush, foundAfterStop, toFindOut } from "../chain/push.ts";
 import { createRetry, PATIENCE_MS } from "../chain/push-retry.ts";
 import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "../chain/snapshot.ts";
 import { findResult, hasResult } from "../chain/early.ts";
+import { holderOf } from "./held-lock.ts";
 
 export interface ControlOptions {
   readonly clock: Clock;
@@ -41,34 +42,29 @@ async function changeControl(
     const before = await readControl(queue, snapshot.lock, signal);
     const wanted = await change(before, snapshot);
     if (wanted === null) return snapshot;
-    const made = await lockCommit(snapshot.lockHead, {
-      holder: snapshot.lock?.message.holder ?? null,
-      by,
-      at: clock.wall(),
-      control: settled(wanted, snapshot.next - 1),
-    }, queue.format);
-    const pushed = await pushOnce(queue, {
-      updates: [{ ref: queue.names.lock, old: snapshot.lockHead, new: made.oid }],
-      commits: [made],
-      ...(signal && { signal }),
-    });
+    const control = settled(wanted, snapshot.next - 1);
+    const entry = { holder: holderOf(snapshot.lock), by, at: clock.wall(), control };
+    const { pushed, made } = await pushLockEntry(queue, snapshot.lockHead, entry, { signal });
     if (pushed.status === "won") return snapshot;
     const old = snapshot.lockHead;
+    /** Whether our entry is in the lock chain. */
+    const wasApplied = async (now: Snapshot, signal?: AbortSignal): Promise<boolean> => {
+      for (let at = now.lock; at !== null && at.oid !== old;) {
+        if (at.oid === made.oid) return true;
+        at = await queue.chains.before("lock", at, signal);
+      }
+      return false;
+    };
     if (pushed.status === "unknown" && signal?.aborted) {
       return await foundAfterStop(what, async (asking) => {
         const now = await readSnapshot(queue, asking);
-        return await chainHolds(queue, "lock", now.lock, made.oid, old, asking) ? now : null;
+        return await wasApplied(now, asking) ? now : null;
       });
     }
     snapshot = await readSnapshot(queue, signal).catch((error) => {
       throw afterPush(what, pushed, error);
     });
-    if (
-      pushed.status === "unknown" &&
-      await chainHolds(queue, "lock", snapshot.lock, made.oid, old, signal)
-    ) {
-      return snapshot;
-    }
+    if (pushed.status === "unknown" && await wasApplied(snapshot, signal)) return snapshot;
     await retry.again(snapshot.lockHead, pushed, signal);
   }
 }

@@ -43,9 +43,9 @@ test("the invariants hold while weave lands too", async () => {
 
 const MUTATIONS = {
   "the lease on the lock": [
-    "loop/publish.ts",
-    "updates: [...more?.updates ?? [], lock]",
-    "updates: more?.updates ?? [lock]",
+    "lease/control.ts",
+    "[...more.updates ?? [], { ref: queue.names.lock, old: head, new: made.oid }]",
+    "more.updates ?? [{ ref: queue.names.lock, old: head, new: made.oid }]",
   ],
   "the verdict key": [
     "train/cars.ts",
