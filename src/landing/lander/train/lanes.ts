@@ -35,18 +35,11 @@ export interface Lanes {
   /** The report of a posted verdict. */
   report(fact: PostedFact, signal: AbortSignal): Promise<string>;
   /**
-   * Replaces the list of one lane, leased on its head in `snapshot`.
-   * @returns the snapshot with the new head, or null if the push did not succeed
+   * Replaces the lists of some lanes in one push, leased on their heads in `snapshot`.
+   * @returns the snapshot with the new heads, or null if the push did not succeed
    * @throws `push-refused`
    */
   write(
-    snapshot: Snapshot,
-    lane: number,
-    runs: readonly Fact[],
-    options: { readonly clock: Clock; readonly signal: AbortSignal },
-  ): Promise<Snapshot | null>;
-  /** Like `write`, for several lanes in one push. */
-  writeAll(
     snapshot: Snapshot,
     lists: ReadonlyMap<number, readonly Fact[]>,
     options: { readonly clock: Clock; readonly signal: AbortSignal },
@@ -95,10 +88,6 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
   }
 
   async function load(lane: number, head: Oid, content: Uint8Array | undefined): Promise<void> {
-    if (shared[lane]?.head === head) {
-      known[lane] = shared[lane];
-      return;
-    }
     const listed = laneSchema.safeParse(await messageOf(head, content)).data?.runs;
     const runs = (listed ?? []).flatMap((run) => factSchema.safeParse(run).data ?? []);
     known[lane] = { head, runs: runs.filter(({ subject }) => laneOf(subject.last) === lane) };
@@ -106,7 +95,7 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
     else warn(`ignoring a malformed or oversized verdict in ${queue.names.lanes[lane]} (${head})`);
   }
 
-  const writeAll: Lanes["writeAll"] = async (snapshot, lists, { clock, signal }) => {
+  const write: Lanes["write"] = async (snapshot, lists, { clock, signal }) => {
     const lanes = queue.names.lanes.map((_, lane) => snapshot.lanes?.[lane] ?? null);
     const made: NewCommit[] = [];
     async function append<T extends { kind: string }>(lane: number, message: T): Promise<Oid> {
@@ -157,8 +146,6 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
       return reportSchema.safeParse(message).data?.text.slice(0, MAX_REPORT_BYTES) ??
         "The output of this run could not be read from the origin.";
     },
-    write: (snapshot, lane, facts, options) =>
-      writeAll(snapshot, new Map([[lane, facts]]), options),
-    writeAll,
+    write,
   };
 }

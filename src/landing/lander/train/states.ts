@@ -21,17 +21,6 @@ export const STAGES = [
 ] as const;
 export type Stage = typeof STAGES[number];
 
-/** A run, as far as it can be understood without merging the tickets. */
-export interface RunSummary {
-  readonly first: number;
-  readonly last: number;
-  readonly control: boolean;
-  readonly machine: string;
-  readonly startedAt: number;
-  /** Absent while it is in progress. */
-  readonly passed?: boolean;
-}
-
 export interface Situation {
   readonly next: number;
   readonly control: Control;

@@ -42,7 +42,7 @@ export interface ChainReader {
   ): Promise<(Entry<C> | null)[]>;
   /** Reads the heads of several chains in one round trip, which also brings the result `early` into the cache. */
   readHeads(
-    heads: Partial<Record<ChainName, Oid>>,
+    heads: Partial<Record<ChainName, Oid | null>>,
     signal?: AbortSignal,
     early?: Oid,
   ): Promise<Heads>;
@@ -173,9 +173,9 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
       return oids.map((oid) => entryAt(chain, oid));
     },
     async readHeads(heads, signal, early) {
-      const given = (Object.entries(heads) as [ChainName, Oid | undefined][])
-        .filter((one): one is [ChainName, Oid] => one[1] !== undefined)
-        .map(([chain, oid]) => ({ chain, oid }));
+      const given = Object.entries(heads).flatMap(([chain, oid]): Wanted[] =>
+        oid ? [{ chain: chain as ChainName, oid }] : []
+      );
       if (early) given.push({ chain: "done", oid: early });
       cache.trim(RETAINED_BYTES);
       // Each head will be checked against its parent.

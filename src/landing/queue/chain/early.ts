@@ -6,10 +6,10 @@
  *     early        6                             `overtook: 4` places it between 3 and 4
  */
 import { type ChainReader, numberOf, type ResultEntry } from "./chain.ts";
-import { type Landing, landingsBefore } from "./landings.ts";
+import { type Landing, resultsInTime } from "./landings.ts";
 import { standingResult } from "./overwritten.ts";
 import type { Queue, Snapshot } from "./snapshot.ts";
-import { isBehindGap } from "./messages.ts";
+import { isBehindGap, NO_TIP } from "./messages.ts";
 
 /** The ticket's result in `early`, if `done` does not have it yet. */
 export function earlyResult(
@@ -47,13 +47,19 @@ export function newestResult(snapshot: Pick<Snapshot, "done" | "early">): Result
   return overtakes(snapshot).at(-1) ?? snapshot.done;
 }
 
-/** All landings, starting with the one that reached the branch last. */
-export function landingsOf(
+/** All landings, read as they are needed. The one that reached the branch last comes first. */
+export async function* landingsOf(
   chains: ChainReader,
   { done, early, earlyHead }: Pick<Snapshot, "done" | "early" | "earlyHead">,
   signal?: AbortSignal,
 ): AsyncGenerator<Landing> {
-  return landingsBefore(chains, done, signal, early, earlyHead);
+  for await (const { message } of resultsInTime(chains, done, early, signal, earlyHead)) {
+    const { ticket, candidate, tip, landed, agentq } = message;
+    const facts = agentq?.repeats && { repeats: true };
+    if (landed) yield { ticket, candidate, tip: tip === NO_TIP ? null : tip, landed, ...facts };
+    // An old client that wrote this did not know of the landings in `early`.
+    else if (agentq?.lastLanded === null && earlyHead === undefined) return;
+  }
 }
 
 /** How far the clocks of two machines may differ. */

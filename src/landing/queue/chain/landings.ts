@@ -1,7 +1,6 @@
 /** Reads from the `done` chain which candidate became which commit. */
 import type { Oid } from "../../../git/types.ts";
 import type { ChainReader, ResultEntry } from "./chain.ts";
-import { NO_TIP } from "./messages.ts";
 import { standingResult } from "./overwritten.ts";
 
 /** The record that `candidate` became the commit `landed` on top of `tip`. */
@@ -12,26 +11,6 @@ export interface Landing {
   readonly landed: Oid;
   /** Its clone knew that the commits which look like copies are new. */
   readonly repeats?: boolean | undefined;
-}
-
-/**
- * The landings up to and including the result `done`, and those in `early`, read as they are needed.
- * The one that reached the branch last comes first.
- */
-export async function* landingsBefore(
-  chains: ChainReader,
-  done: ResultEntry | null,
-  signal?: AbortSignal,
-  early: readonly ResultEntry[] = [],
-  earlyHead?: Oid,
-): AsyncGenerator<Landing> {
-  for await (const { message } of resultsInTime(chains, done, early, signal, earlyHead)) {
-    const { ticket, candidate, tip, landed, agentq } = message;
-    const facts = agentq?.repeats && { repeats: true };
-    if (landed) yield { ticket, candidate, tip: tip === NO_TIP ? null : tip, landed, ...facts };
-    // An old client that wrote this did not know of the landings in `early`.
-    else if (agentq?.lastLanded === null && earlyHead === undefined) return;
-  }
 }
 
 /** Results, newest first. That of an urgent ticket comes where it was decided, not at its number. */

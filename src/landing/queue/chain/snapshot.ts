@@ -193,15 +193,8 @@ async function interpret(
   const doneHead = refs.get(names.done) ?? null;
   const lockHead = refs.get(names.lock) ?? null;
   const earlyHead = refs.get(earlyRef(names));
-  const heads = await chains.readHeads(
-    {
-      ...(queueHead && { queue: queueHead }),
-      ...(doneHead && { done: doneHead }),
-      ...(lockHead && { lock: lockHead }),
-    },
-    signal,
-    earlyHead,
-  );
+  const named = { queue: queueHead, done: doneHead, lock: lockHead };
+  const heads = await chains.readHeads(named, signal, earlyHead);
   // Reject a head that does not continue its chain. The cache makes this a one-time read.
   const checkDone = () => heads.done && chains.before("done", heads.done, signal);
   try {
