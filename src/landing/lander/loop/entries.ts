@@ -50,7 +50,7 @@ export async function messagesOf(
     }
     previous = landed ?? previous;
     return resultMessage({
-      ...{ ...one, tip, landed, from, lander: me, endedAt: clock.wall(), lists: {} },
+      ...{ ...one, tip, landed, from, lander: me, endedAt: clock.wall() },
       ...(batch < full && { batch }),
       lastLanded: previous ?? before,
     });

@@ -1,6 +1,6 @@
 /** Observes the CPUs that this machine shares with other containers. */
 import type { Runner } from "../../checks/runs/types.ts";
-import type { Recent } from "../train/recent.ts";
+import type { Recent } from "../../queue/chain/message-schemas.ts";
 import { type HostSource, neighboursOn, type SharedHost } from "../train/shared-host.ts";
 
 export interface ObservedHost {

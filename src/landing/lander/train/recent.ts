@@ -2,21 +2,9 @@
  * Running figures about the queue's checks. Each result carries them forward, so a reader needs only the
  * newest one. They affect when and where checks run, and never a verdict.
  */
+import type { Recent } from "../../queue/chain/message-schemas.ts";
 import type { Result } from "../../queue/chain/messages.ts";
 import { EARLY_SHARE } from "./probes.ts";
-
-export interface Recent {
-  /** How long a passing run may be expected to take, or 0 if that is unknown. */
-  readonly runMs: number;
-  /** The share of checked tickets that were refused for their own failure, as a moving average. */
-  readonly failureRate: number;
-  /** How long an early probe takes, if one was recorded. */
-  readonly probeMs?: number | undefined;
-  /** The digests of the `rerun` commands with which an early probe has reached its limit, newest last. */
-  readonly slowReruns?: string[] | undefined;
-  /** The last two sites whose runs decided a ticket, newest first, with the time of that result. */
-  readonly sites?: { site: string; at: number; kernel?: string | undefined }[] | undefined;
-}
 
 /** The weight of the newest ticket in `failureRate`. */
 export const RATE_WEIGHT = 1 / 64;
