@@ -2,6 +2,7 @@
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { VERSION } from "../../platform/version.ts";
 import { REASONS } from "../queue/chain/reasons.ts";
+import { refusalOf } from "../settings/refusal.ts";
 import type { Refusal } from "./types.ts";
 
 const MAX_MESSAGE = 2000;
@@ -44,6 +45,6 @@ export async function refusingOnDefect<T>(
     if (signal.aborted || !isDefect(error)) throw error;
     const report = `${describeDefect(error)}\n` +
       "This is a defect in agentq, so please report it. The change may land after you have merged the branch into it.";
-    return { verdict: "refused", reason: REASONS.failed, files: [], regions: [], report };
+    return refusalOf(REASONS.failed, report);
   }
 }

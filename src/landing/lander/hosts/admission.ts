@@ -1,7 +1,8 @@
 /** Applies the host's rules to tickets, and chooses how each ticket's pull request becomes "merged". */
-import { type Advice, advice, reportOf } from "../../../advice/text.ts";
+import { type Advice, advice } from "../../../advice/text.ts";
 import { command } from "../../../advice/command.ts";
 import type { TicketEntry } from "../../queue/chain/chain.ts";
+import { refusalOf } from "../../settings/refusal.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 import { hasLabel, oneLine, type PullRequest, takesOnlyApproved } from "./host.ts";
 import { readHeads } from "./stage-refs.ts";
@@ -23,13 +24,7 @@ export interface Admission {
   expire(): void;
 }
 
-const refusal = (report: string | Advice): Refusal => ({
-  verdict: "refused",
-  reason: PULL_REFUSED,
-  files: [],
-  regions: [],
-  ...reportOf(advice`${report}`),
-});
+const refusal = (report: string | Advice): Refusal => refusalOf(PULL_REFUSED, report);
 
 /** Why a pull request cannot land on `branch`, whatever its commits and reviews are. */
 export function whyUnusable(pull: PullRequest | null, branch: string): string | null {

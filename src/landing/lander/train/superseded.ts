@@ -5,6 +5,7 @@
 import type { Ticket } from "../../queue/chain/messages.ts";
 import { REASONS } from "../../queue/chain/reasons.ts";
 import { taskNumberOf } from "../../queue/chain/task-names.ts";
+import { refusalOf } from "../../settings/refusal.ts";
 import type { Refusal } from "../workspace/workspace.ts";
 
 /**
@@ -30,7 +31,7 @@ export async function refuseSuperseded(
     if (canLand.includes(false)) continue;
     const report =
       `It fails a check together with other tasks, so its author queued a repair as ticket ${repair.ticket}.`;
-    return { verdict: "refused", reason: REASONS.merge, files: [], regions: [], report };
+    return refusalOf(REASONS.merge, report);
   }
   return null;
 }
