@@ -1,8 +1,8 @@
 /** Compares the branch with the results and the announcements, to find what an interrupted step left undone. */
 import { isAgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
-import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
-import { earlyResult, hasResult, landingsOf, newestResult } from "../../queue/chain/early.ts";
+import { numberOf } from "../../queue/chain/chain.ts";
+import { earlyResult, hasResult, newestResult } from "../../queue/chain/early.ts";
 import type { Announcement, Result } from "../../queue/chain/message-schemas.ts";
 import {
   anchorOf,
@@ -14,7 +14,7 @@ import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { isAnnounced, readControl } from "../../queue/lease/control.ts";
 import { faultOf } from "./faults.ts";
 import { MAX_TICKETS, waitingTickets } from "./observe-tickets.ts";
-import { alreadyPublished, buriedPublication } from "./partial-update.ts";
+import { searchPublication } from "./partial-update.ts";
 import type { Evaluated, Verdict } from "./result.ts";
 import { branchGone, branchRewound } from "./rewound.ts";
 import { openTools, type Session } from "./session.ts";
@@ -141,13 +141,8 @@ async function recover(
 ): Promise<readonly Evaluated[]> {
   const { queue, options, tenure } = session;
   const { snapshot, control, now } = view;
-  const { workspace } = await openTools(session);
   const { next } = snapshot;
-  const line = await unrecordedResults(queue, { snapshot, landed, control }, {
-    ...options,
-    workspace,
-    signal,
-  });
+  const line = await unrecordedResults(session, view, landed, signal);
   if (line !== null) return line;
   const ticket = await queue.chains.find("queue", snapshot.queue!, next, signal);
   const found = await findPublication(session, view, ticket, landed, signal);
@@ -167,26 +162,8 @@ async function recover(
   return [{ startedAt: now, ...own, ticket, verdict }];
 }
 
-/** The step of the branch that has landed the ticket without a result, if there is one. */
-async function findPublication(
-  session: Session,
-  { snapshot, control }: View,
-  ticket: TicketEntry,
-  landed: Oid | null,
-  signal: AbortSignal,
-): Promise<{ readonly tip: Oid; readonly landed: Oid } | null> {
-  const { workspace } = await openTools(session);
-  const landings = () => landingsOf(session.queue.chains, snapshot, signal);
-  const at = { snapshot, landed, ticket, landings };
-  const lock = session.seat.held() ?? { control: () => control, interrupted: () => null };
-  return await alreadyPublished(at, lock, workspace, signal)
-    .then((onto) =>
-      onto === null
-        ? buriedPublication(at, lock, workspace, signal)
-        : { tip: onto, landed: snapshot.tip! }
-    )
-    // A ticket that cannot be merged was never published.
-    .catch((error) =>
-      ["ticket", "unclear"].includes(faultOf(error)) ? null : Promise.reject(error)
-    );
-}
+/** A ticket that cannot be merged was never published. */
+const findPublication: typeof searchPublication = (...args) =>
+  searchPublication(...args).catch((error) =>
+    ["ticket", "unclear"].includes(faultOf(error)) ? null : Promise.reject(error)
+  );

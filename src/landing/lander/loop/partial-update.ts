@@ -8,120 +8,80 @@
  */
 import type { Oid } from "../../../git/types.ts";
 import type { TicketEntry } from "../../queue/chain/chain.ts";
-import type { Control } from "../../queue/lease/control.ts";
-import type { HeldLock } from "../../queue/lease/held-lock.ts";
+import type { PublishedStep } from "../../queue/lease/control.ts";
 import { corruptChain, NO_TIP } from "../../queue/chain/messages.ts";
 import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
-import type { Landings, Workspace } from "../workspace/workspace.ts";
-import { newestResult } from "../../queue/chain/early.ts";
+import type { Workspace } from "../workspace/workspace.ts";
+import { landingsOf, newestResult } from "../../queue/chain/early.ts";
 import { claimedCandidate } from "../../integrate/merge-commit.ts";
-
-export type LockHistory = Pick<HeldLock, "control" | "interrupted">;
-
-export interface NextTicket {
-  readonly snapshot: Snapshot;
-  /** The commit that the queue landed last. */
-  readonly landed: Oid | null;
-  readonly ticket: TicketEntry;
-  readonly landings: Landings;
-}
-
-/**
- * If the branch is already at the result of landing the ticket, returns the tip that it was landed on.
- * Otherwise returns null. Any of these counts as evidence:
- *
- * 1. The newest lock entry says that its push published exactly this.
- * 2. The branch is the deterministic merge or squash of its first parent and this ticket.
- * 3. The branch is the candidate, and a holder that stopped responding last saw it at an ancestor.
- * 4. The branch is the candidate, contains the last landing, and was elsewhere when the ticket was
- *    queued. Whether another kind of lander or a person moved it, the request has been fulfilled.
- */
-export async function alreadyPublished(
-  at: NextTicket,
-  held: LockHistory,
-  workspace: Workspace,
-  signal: AbortSignal,
-): Promise<Oid | null> {
-  const { ticket } = at;
-  const { tip } = at.snapshot;
-  if (tip === null || tip === at.landed) return null;
-  const { published } = held.control();
-  if (published?.ticket === ticket.message.ticket && published.landed === tip) return published.tip;
-
-  const { candidate } = ticket.message;
-  if (tip === candidate) {
-    // The branch may be at a cancelled ticket's candidate, but that does not mean that the ticket landed.
-    const moved = held.control().cancelled.includes(ticket.message.ticket) ? null : movedFrom(at);
-    for (const before of [held.interrupted(), moved]) {
-      if (before === null || before === tip) continue;
-      if (before === NO_TIP || await workspace.contains(tip, before, signal)) return before;
-    }
-    return null;
-  }
-  return await madeOnto(tip, at, workspace, signal);
-}
-
-/** The first parent of `commit`, if landing the ticket on it makes exactly `commit`. Otherwise null. */
-async function madeOnto(
-  commit: Oid,
-  { ticket, landings }: NextTicket,
-  workspace: Workspace,
-  signal: AbortSignal,
-): Promise<Oid | null> {
-  const [first, second] = await workspace.parents(commit, signal);
-  const candidate = second ?? claimedCandidate(await workspace.reading(commit, signal), commit);
-  if (first === undefined || candidate !== ticket.message.candidate) return null;
-  return await workspace.mergedCommit(ticket, first, signal, landings) === commit ? first : null;
-}
+import { openTools, type Session } from "./session.ts";
+import type { View } from "./view.ts";
 
 /** How many first-parent commits below the tip are searched for a publication. */
 export const MAX_BURIED = 256;
 
 /**
- * Finds the ticket's publication below the tip, where somebody pushed on top of it before it was
- * recorded. It uses the first three kinds of evidence of {@link alreadyPublished}.
+ * The step of the branch that has landed the ticket without a result, or null. It is at the tip, unless somebody pushed
+ * on top of it before it was recorded. Any of these counts as evidence for a commit:
+ *
+ * 1. The newest lock entry says that its push published exactly this.
+ * 2. It is the deterministic merge or squash of its first parent and this ticket.
+ * 3. It is the candidate, and a holder that stopped responding last saw the branch at an ancestor.
+ * 4. It is the candidate and the tip, contains the last landing, and the branch was elsewhere when the ticket was
+ *    queued. Whether another kind of lander or a person moved it, the request has been fulfilled.
+ *
+ * @param landed the commit that the queue landed last
  */
-export async function buriedPublication(
-  at: NextTicket,
-  held: LockHistory,
-  workspace: Workspace,
+export async function searchPublication(
+  session: Session,
+  { snapshot, control }: View,
+  ticket: TicketEntry,
+  landed: Oid | null,
   signal: AbortSignal,
-): Promise<{ readonly tip: Oid; readonly landed: Oid } | null> {
-  const { ticket } = at;
-  const { published } = held.control();
-  let commit = at.snapshot.tip;
-  for (let n = 0; n < MAX_BURIED && commit !== null && commit !== at.landed; n++) {
-    if (published?.ticket === ticket.message.ticket && published.landed === commit) {
+): Promise<Omit<PublishedStep, "ticket"> | null> {
+  const { workspace } = await openTools(session);
+  const held = session.seat.held();
+  const { published, cancelled } = held?.control() ?? control;
+  const { ticket: number, candidate, agentq } = ticket.message;
+  const landings = () => landingsOf(session.queue.chains, snapshot, signal);
+
+  /** The first parent of `commit`, if landing the ticket on it makes exactly `commit`. Otherwise null. */
+  async function madeOnto(commit: Oid): Promise<Oid | null> {
+    const [first, second] = await workspace.parents(commit, signal);
+    const claimed = second ?? claimedCandidate(await workspace.reading(commit, signal), commit);
+    if (first === undefined || claimed !== candidate) return null;
+    return await workspace.mergedCommit(ticket, first, signal, landings) === commit ? first : null;
+  }
+
+  /** The commit from which the branch was fast-forwarded to the candidate, if that is known. */
+  async function forwardedFrom(): Promise<Oid | null> {
+    // The branch may be at a cancelled ticket's candidate, but that does not mean that the ticket landed.
+    const mayHaveMoved = candidate === snapshot.tip && !cancelled.includes(number);
+    const moved = mayHaveMoved ? movedFrom(snapshot, landed, ticket) : null;
+    for (const before of [held?.interrupted() ?? null, moved]) {
+      if (before === null || before === candidate) continue;
+      if (before === NO_TIP || await workspace.contains(candidate, before, signal)) return before;
+    }
+    return null;
+  }
+
+  let commit = snapshot.tip;
+  for (let n = 0; n < MAX_BURIED && commit !== null && commit !== landed; n++) {
+    if (published?.ticket === number && published.landed === commit) {
       return { tip: published.tip, landed: commit };
     }
-    if (commit === ticket.message.candidate) {
-      const before = await forwardedFrom(commit, held, workspace, signal);
-      return before === null ? null : { tip: before, landed: commit };
-    }
-    if (commit === ticket.message.agentq?.tip) return null;
-    const tip = await madeOnto(commit, at, workspace, signal);
+    const isQueuedAt = commit === agentq?.tip;
+    if (isQueuedAt && commit !== snapshot.tip && commit !== candidate) return null;
+    const tip = commit === candidate ? await forwardedFrom() : await madeOnto(commit);
     if (tip !== null) return { tip, landed: commit };
+    if (isQueuedAt || commit === candidate) return null;
     commit = (await workspace.parents(commit, signal))[0] ?? null;
   }
   return null;
 }
 
-/** Where an unresponsive holder last saw the branch, if `candidate` descends from that commit. Otherwise null. */
-async function forwardedFrom(
-  candidate: Oid,
-  held: LockHistory,
-  workspace: Workspace,
-  signal: AbortSignal,
-): Promise<Oid | null> {
-  const before = held.interrupted();
-  if (before === null || before === candidate) return null;
-  return before === NO_TIP || await workspace.contains(candidate, before, signal) ? before : null;
-}
-
 /** Where the branch was before it moved to the ticket's candidate. Null if it may have been there all along. */
-function movedFrom(
-  { snapshot, landed, ticket }: NextTicket,
-): Oid | null {
+function movedFrom(snapshot: Snapshot, landed: Oid | null, ticket: TicketEntry): Oid | null {
   const seen = ticket.message.agentq?.tip;
   if (seen === snapshot.tip) return null;
   return landed ?? (seen === null ? NO_TIP : seen ?? null);
@@ -135,11 +95,8 @@ function movedFrom(
  */
 export async function assertPublication(
   queue: Queue,
-  { snapshot, control, landed }: {
-    readonly snapshot: Snapshot;
-    readonly control: Control;
-    readonly landed: Oid;
-  },
+  { snapshot, control }: View,
+  landed: Oid,
   workspace: Workspace,
   signal: AbortSignal,
 ): Promise<void> {

@@ -8,37 +8,34 @@ import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
 import { earlyResult, landingsOf } from "../../queue/chain/early.ts";
 import type { Landing } from "../../queue/chain/landings.ts";
 import { NO_TIP } from "../../queue/chain/messages.ts";
-import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { cancelledBefore } from "../../queue/lease/cancelled.ts";
 import type { Control } from "../../queue/lease/control.ts";
 import type { Landings, Workspace } from "../workspace/workspace.ts";
-import type { CommonOptions } from "./lander-options.ts";
 import { MAX_BURIED } from "./partial-update.ts";
 import type { Evaluated, Verdict } from "./result.ts";
 import { MAX_BEHIND, skipped } from "./rejected.ts";
+import { openTools, type Session } from "./session.ts";
+import type { View } from "./view.ts";
 
-type LanderOptions = CommonOptions & { readonly workspace: Workspace };
-
-interface State {
-  readonly snapshot: Snapshot;
-  /** The commit that the queue landed last. */
-  readonly landed: Oid | null;
-  readonly control: Control;
-}
-
-/** The results that the interrupted push would have recorded, or null if there was no such push. */
+/**
+ * The results that the interrupted push would have recorded, or null if there was no such push.
+ * @param landed the commit that the queue landed last
+ */
 export async function unrecordedResults(
-  queue: Queue,
-  state: State,
-  options: LanderOptions,
+  session: Session,
+  view: View,
+  landed: Oid | null,
+  signal: AbortSignal,
 ): Promise<readonly Evaluated[] | null> {
-  const { snapshot, control: { published } } = state;
+  const { queue, options } = session;
+  const { workspace } = await openTools(session);
+  const { snapshot, control } = view;
+  const { published } = control;
   const { tip, next } = snapshot;
-  const { workspace, signal } = options;
   if (published === null || tip === null) return null;
   const last = published.ticket;
   const steps = [...published.earlier ?? [], published];
-  const decided = (snapshot.early?.length ?? 0) + state.control.cancelled.length;
+  const decided = (snapshot.early?.length ?? 0) + control.cancelled.length;
   const isTrain = steps.length > 1;
   if (
     last < next || last > numberOf(snapshot.queue) || !isTrain && last > next + MAX_BEHIND + decided
@@ -47,7 +44,9 @@ export async function unrecordedResults(
   }
   // One ticket at the tip is recognised when it is evaluated.
   if (last === next && published.landed === tip) return null;
-  if (!await isOnBranch(published.landed, steps[0]!.tip, state, options)) return null;
+  if (!await isOnBranch(published.landed, tip, [landed, steps[0]!.tip], workspace, signal)) {
+    return null;
+  }
 
   const startedAt = options.clock.wall();
   const line: Evaluated[] = [];
@@ -77,9 +76,10 @@ export async function unrecordedResults(
     const verdict = await leftOut(
       ticket,
       isTrain ? step.tip : null,
-      Object.assign(() => landings(), { cancelled: cancelledBefore(queue, state, number, signal) }),
-      state.control,
-      options,
+      Object.assign(() => landings(), { cancelled: cancelledBefore(queue, view, number, signal) }),
+      control,
+      workspace,
+      signal,
     );
     line.push({ ticket, startedAt, verdict });
   }
@@ -89,15 +89,16 @@ export async function unrecordedResults(
   return line;
 }
 
-/** Looks for `commit` among the first parents of the tip, down to the commit that it was pushed onto. */
+/** Looks for `commit` among the first parents of the tip, down to one of `ends`. */
 async function isOnBranch(
   commit: Oid,
-  pushedOnto: Oid,
-  { snapshot, landed }: State,
-  { workspace, signal }: LanderOptions,
+  tip: Oid,
+  ends: readonly (Oid | null)[],
+  workspace: Workspace,
+  signal: AbortSignal,
 ): Promise<boolean> {
-  let at = snapshot.tip ?? undefined;
-  for (let n = 0; n < MAX_BURIED && at !== undefined && at !== landed && at !== pushedOnto; n++) {
+  let at: Oid | undefined = tip;
+  for (let n = 0; n < MAX_BURIED && at !== undefined && !ends.includes(at); n++) {
     if (at === commit) return true;
     [at] = await workspace.parents(at, signal);
   }
@@ -110,7 +111,8 @@ async function leftOut(
   base: Oid | null,
   landings: Landings,
   { cancelled, refusals, published }: Control,
-  { workspace, signal }: LanderOptions,
+  workspace: Workspace,
+  signal: AbortSignal,
 ): Promise<Verdict> {
   const number = ticket.message.ticket;
   if (cancelled.includes(number)) return { kind: "cancelled" };
