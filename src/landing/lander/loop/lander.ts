@@ -67,10 +67,9 @@ export async function runLander(
   const patience = createPatience(options);
   const restart = () => [errors, patience].forEach((policy) => policy.reset());
   const read = polling.createReader(
-    queue,
     options,
-    watch ? restart : undefined,
     session.seat.read,
+    watch ? restart : undefined,
   );
   const pace = polling.createPace(queue, options);
 

@@ -30,7 +30,8 @@ export async function observe(
   now: number,
   signal: AbortSignal,
 ): Promise<View> {
-  const view = await observeQueue(session, snapshot, lock, now, signal);
+  const first = await observeControl(session, snapshot, lock, now, signal);
+  const view = await observeQueue(session, first, signal);
   if (view.work) return { ...view, spentRuns: view.work.spentRuns };
   if (session.tools === null) return view;
   return { ...view, spentRuns: (await observeRuns(session, snapshot, signal)).spent };
@@ -84,15 +85,9 @@ async function observeControl(
   };
 }
 
-async function observeQueue(
-  session: Session,
-  snapshot: Snapshot,
-  lock: View["lock"],
-  now: number,
-  signal: AbortSignal,
-): Promise<View> {
-  const view = await observeControl(session, snapshot, lock, now, signal);
-  const { control, end } = view;
+/** Adds the branch and the work, as far as a decision can use them. */
+async function observeQueue(session: Session, view: View, signal: AbortSignal): Promise<View> {
+  const { snapshot, lock, control, end } = view;
   const isPaused = end?.why === "paused";
   // A pause cannot stop a move that the host was asked for, so that is finished first.
   const isAsked = control.announced?.some(({ byHost }) => byHost) === true;

@@ -106,18 +106,8 @@ async function carryOut(
     case "set-aside":
       rememberRejection(session, [action.ticket], action.error);
       return snapshot;
-    case "report-rejection": {
-      const [ticket, error] = [...view.rejected][0]!;
-      const count = view.control.refusals?.count ?? 1;
-      throw stuck(queue, {
-        ticket,
-        error,
-        count,
-        behind: snapshot.unacked - 1,
-        attempts: view.attempts,
-        own: view.own,
-      });
-    }
+    case "report-rejection":
+      throw stuck(queue, view);
   }
 }
 
