@@ -63,34 +63,23 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
   if (step === "retry") return { state: "retry" };
   const report = found.failure.local?.report ?? "";
   const why = whyUnfit(found, report);
-  if (found.cannotInstall) {
-    if (step === "waiting") {
-      return { state: "waiting", why: `${why}. ${OLD_IMAGE}` };
-    }
-    const hint = advice`${OLD_IMAGE}. Run ${
-      command("warm")
-    } while it can reach its registry, or run ${
-      command("land")
-    } on a machine that can. Then submit again.`;
-    const message = `${why}, and no other machine has run the checks\n${report}`;
-    return {
-      state: "expired",
-      error: new AgentqError("command-not-started", message, hintOf(hint)),
-    };
-  }
   if (step === "waiting") {
-    return {
-      state: "waiting",
-      why: `${why}. To see its output here, run ${
-        spell("try", { candidate: car.ticket.message.candidate.slice(0, 12) })
-      }`,
-    };
+    const candidate = car.ticket.message.candidate.slice(0, 12);
+    const remedy = found.cannotInstall
+      ? OLD_IMAGE
+      : `To see its output here, run ${spell("try", { candidate })}`;
+    return { state: "waiting", why: `${why}. ${remedy}` };
   }
-  if (!lacksProgram(found.failure)) return { state: "broken", finding: { ...found, on: "branch" } };
+  if (!found.cannotInstall && !lacksProgram(found.failure)) {
+    return { state: "broken", finding: { ...found, on: "branch" } };
+  }
   const place = found.check.by === "ticket" && !found.check.setup ? `${WHERE_CHECKS_RUN} ` : "";
-  const hint = advice`${place}Install what the check needs on a lander, or run ${
-    command("land")
-  } on a machine that has it. Then submit again.`;
+  const land = command("land");
+  const hint = found.cannotInstall
+    ? advice`${OLD_IMAGE}. Run ${
+      command("warm")
+    } while it can reach its registry, or run ${land} on a machine that can. Then submit again.`
+    : advice`${place}Install what the check needs on a lander, or run ${land} on a machine that has it. Then submit again.`;
   const message = `${why}, and no other machine has run the checks\n${report}`;
   return { state: "expired", error: new AgentqError("command-not-started", message, hintOf(hint)) };
 }
