@@ -8,7 +8,8 @@ import type { FailureWatch } from "../train/watch-failure.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import type { Action, View } from "./view.ts";
 
-export interface CommonOptions {
+/** How a process takes part in landing. */
+export interface ElectionOptions {
   readonly clock: Clock;
   /** This process's participant id. */
   readonly me: string;
@@ -28,10 +29,6 @@ export interface CommonOptions {
   readonly onResult?: (entry: ResultEntry) => void;
   /** This lander's results have taken `done` past a multiple of `CHECKPOINT_EVERY`. */
   readonly onCheckpointDue?: () => void;
-}
-
-/** How a process takes part in landing. */
-export interface ElectionOptions extends CommonOptions {
   /** Milliseconds between polls of the origin. */
   readonly poll: number;
   /** Read a network origin less often while nothing changes. */

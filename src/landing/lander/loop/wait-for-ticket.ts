@@ -13,6 +13,7 @@ import { taskOrTicketName } from "../../queue/chain/task-names.ts";
 
 /** A ticket counts as lost after it has been missing for this long. */
 const MISSING_MS = 10_000;
+const TIME_UP = "the wait timed out";
 
 /**
  * Waits for the result of `ticket`, landing meanwhile. Returns null after `timeout` milliseconds,
@@ -43,7 +44,7 @@ export async function waitForTicket(
   const { clock } = options;
   const deadline = clock.monotonic() + options.timeout;
   const timeUp = new AbortController();
-  const timedOut = new TimeUp();
+  const timedOut = new Error(TIME_UP);
   const ended = new AbortController();
   const signal = AbortSignal.any([options.signal, timeUp.signal]);
   let result = null as ResultEntry | null;
@@ -97,7 +98,7 @@ export async function waitForTicket(
     }
     [result, missingSince, seen, latest] = [found, null, head, snapshot];
     if (isLate) timeUp.abort(timedOut);
-    else if (options.stopsAt?.(snapshot)) timeUp.abort(new TimeUp());
+    else if (options.stopsAt?.(snapshot)) timeUp.abort(new Error(TIME_UP));
     return true;
   }
 
@@ -166,10 +167,4 @@ export function anothersTicket(queue: Queue, ticket: number, candidate: Oid): Ag
       details: { ticket, candidate, lost: true },
     },
   );
-}
-
-class TimeUp extends Error {
-  constructor() {
-    super("the wait timed out");
-  }
 }
