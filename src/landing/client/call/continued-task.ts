@@ -1,9 +1,9 @@
 /** Finds the task that a commit continues, by the clone's records alone. */
+import { orElse } from "../../../errors.ts";
 import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
 import type { Oid } from "../../../git/types.ts";
-import { isAgentqError } from "../../../errors.ts";
-import { holds, orElse } from "../../clone/tasks/holdings.ts";
+import { holds } from "../../clone/tasks/holdings.ts";
 import { labelOf } from "../../clone/tasks/naming.ts";
 import { continuesReopened } from "../../clone/tasks/reopened.ts";
 import { isOpen, lastTicket, type Task } from "../../clone/tasks/task.ts";
@@ -46,14 +46,14 @@ export function continuedTask(
     .sort((a, b) => b.updatedAt - a.updatedAt);
   if (!tasks.some(isElsewhere)) return undefined;
 
-  let commit: Oid;
-  try {
-    commit = resolveCommit(clone, revision);
-  } catch (error) {
-    // The command reports this, or fetches the commit.
-    if (!isAgentqError(error, "revision-unknown", "object-missing")) throw error;
-    return undefined;
-  }
+  const commit = orElse(
+    null,
+    () => resolveCommit(clone, revision),
+    "revision-unknown",
+    "object-missing",
+  );
+  // The command reports this, or fetches the commit.
+  if (commit === null) return undefined;
   // The next commit concludes a merge that is in progress.
   const parents = [commit, ...revision === "HEAD" ? readMergeHeads(clone.gitDir) : []];
   const usual = orElse(null, () => lastSeenTip(clone, context.remote, "HEAD"));

@@ -6,7 +6,7 @@
  */
 import { join } from "node:path";
 import { spell } from "../../../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { AgentqError, orElse } from "../../../errors.ts";
 import { isRefName } from "../../../git/refs/ref-name.ts";
 import { redactUrl } from "../../../git/transport/remote.ts";
 import type { Oid, Origin, RefSnapshot } from "../../../git/types.ts";
@@ -165,7 +165,8 @@ function lastSeen(context: Context): LastSeen {
   const clone = context.repositoryOrNull();
   if (clone === null) return NOTHING_SEEN;
   const remote = redactUrl(context.remote);
-  try {
+  // A damaged clone must not make the queue unreadable.
+  return orElse(NOTHING_SEEN, () => {
     const saved = savedAnswer(clone, remote);
     const named = lastNamedBranch(clone, remote);
     const worktree = worktreeSetting(clone);
@@ -179,11 +180,7 @@ function lastSeen(context: Context): LastSeen {
     const copied = saved?.copies.map(({ name }) => name) ?? [];
     const branches = [...new Set([head, ...named ? [named] : [], ...copied])];
     return { saved, named, worktree, branches, searches: !settingOf(head), settingOf };
-  } catch (error) {
-    // A damaged clone must not make the queue unreadable.
-    if (!isAgentqError(error)) throw error;
-    return NOTHING_SEEN;
-  }
+  });
 }
 
 /** Settings that were pushed directly have no queue before their first ticket. */

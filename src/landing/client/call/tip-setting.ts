@@ -1,5 +1,5 @@
 /** Reads `branch` in the settings at a tip of the origin, with as few requests as the call allows. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError, orElse } from "../../../errors.ts";
 import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { type BranchSetting, branchSettingAt } from "../../settings/named-branch.ts";
@@ -12,11 +12,10 @@ export function settingAtHand(
   tip: Oid | undefined,
 ): BranchSetting | undefined {
   for (const objects of [origin.objects(), context.repositoryOrNull()?.objects]) {
-    try {
-      if (tip && objects) return branchSettingAt(objects, tip);
-    } catch (error) {
-      if (!isAgentqError(error)) throw error;
-    }
+    const setting = tip && objects
+      ? orElse(undefined, () => branchSettingAt(objects, tip))
+      : undefined;
+    if (setting !== undefined) return setting;
   }
   return undefined;
 }

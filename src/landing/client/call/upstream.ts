@@ -1,7 +1,7 @@
 /** Finds what a clone has seen of the origin's branch. */
+import { orElse } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { SubmitPlace } from "../../clone/outbox/matching.ts";
-import { orElse } from "../../clone/tasks/holdings.ts";
 import { trackedDefault } from "../../clone/working-copy/last-seen-default.ts";
 import { leadsTo } from "../../queue/objects/same-origin.ts";
 import type { Context } from "./context.ts";

@@ -2,7 +2,7 @@
 import { existsSync, lstatSync } from "node:fs";
 import { join } from "node:path";
 import { spell } from "../../../../advice/spell.ts";
-import { ERROR_KINDS, isAgentqError } from "../../../../errors.ts";
+import { ERROR_KINDS, isAgentqError, orElse } from "../../../../errors.ts";
 import { enumerate } from "../../../../git/history/enumerate.ts";
 import { readSparseIndex } from "../../../../git/index/index-file.ts";
 import {
@@ -26,7 +26,6 @@ import { isInstalled } from "../../../settings/sandbox.ts";
 import { checkedOutChanges } from "../../submission/prepare/candidate.ts";
 import type { Context, FoundClone } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { lfsStore } from "../../../clone/enqueue/before-push.ts";
 import {
   adviceOnSubmodule,

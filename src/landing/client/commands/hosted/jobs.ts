@@ -1,5 +1,5 @@
 /** Reads the host's jobs for `status`. */
-import { isAgentqError } from "../../../../errors.ts";
+import { isAgentqError, orElse } from "../../../../errors.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import type { Queue } from "../../../queue/chain/snapshot.ts";
@@ -20,14 +20,9 @@ interface Answer {
 
 /** The hosted check of the tip or of HEAD. Nothing is fetched, so other projects pay no request for it. */
 function hostedCheckIn(clone: Repository, tip: Oid | null): HostedConfig | null {
-  const found = [tip, clone.head().oid].map((commit) => {
-    try {
-      return branchConfigAt(clone.objects, commit).hosted;
-    } catch (error) {
-      if (!isAgentqError(error)) throw error;
-      return null;
-    }
-  });
+  const found = [tip, clone.head().oid].map((commit) =>
+    orElse(null, () => branchConfigAt(clone.objects, commit).hosted)
+  );
   return found[0] ?? found[1] ?? null;
 }
 

@@ -2,13 +2,21 @@
 import { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { spell } from "../../../../advice/spell.ts";
-import { isAgentqError } from "../../../../errors.ts";
+import { isAgentqError, orElse } from "../../../../errors.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
-import { CONFIG_FILE, configProblem, parseBranchConfig } from "../../../settings/branch-config.ts";
+import {
+  type BranchConfig,
+  CONFIG_FILE,
+  configProblem,
+  parseBranchConfig,
+} from "../../../settings/branch-config.ts";
 import type { HostedSettings } from "../../../lander/hosts/suggest.ts";
 import type { InitialSettings } from "../../../setup/init/initial-settings.ts";
 import type { InitDocument } from "../../../setup/init/schemas.ts";
 import { readFile } from "../../../setup/init/work-tree-project.ts";
+
+const configIn = (top: string): BranchConfig =>
+  parseBranchConfig(readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"));
 
 /** The checks that the file has now. Warns if they are not what the user would expect. */
 export function requiredChecks(
@@ -21,9 +29,7 @@ export function requiredChecks(
 ): Pick<InitDocument, "checks" | "hosted"> {
   const wantedHosted = wanted.verify.find((check) => typeof check === "object" && "host" in check);
   try {
-    const { verify, hosted, method, sign, warnings: ofSettings } = parseBranchConfig(
-      readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}"),
-    );
+    const { verify, hosted, method, sign, warnings: ofSettings } = configIn(top);
     warnings.push(...ofSettings);
     if (method === "squash" && !sign && config.getBoolean("commit.gpgSign")) {
       warnings.push(
@@ -72,10 +78,5 @@ export function requiredChecks(
 
 /** The command of the file's `setup`, if the file is valid and has one. */
 export function storedSetup(top: string): string | undefined {
-  try {
-    return parseBranchConfig(readFile(join(top, CONFIG_FILE)) ?? Buffer.from("{}")).setup?.run;
-  } catch (error) {
-    if (isAgentqError(error, "pins-invalid")) return undefined;
-    throw error;
-  }
+  return orElse(undefined, () => configIn(top).setup?.run, "pins-invalid");
 }

@@ -1,6 +1,6 @@
 /** Says what a switch has set aside, and brings that along on request. Agents often type first, and switch second. */
 import { spell } from "../../../../advice/spell.ts";
-import { AgentqError } from "../../../../errors.ts";
+import { AgentqError, orElse } from "../../../../errors.ts";
 import { readMergeHeads } from "../../../../git/merge-state/merge-state.ts";
 import { storeTree } from "../../../../git/objects/tree-store.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
@@ -16,7 +16,6 @@ import { mergeOptionsAt } from "../../../integrate/provenance/commits.ts";
 import { repairMessage } from "../../submission/prepare/repair-commit.ts";
 import { reopenedTask } from "../../call/continued-task.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { argumentFor, describeTask } from "../../../clone/tasks/naming.ts";
 import { hasFailedCheck } from "../../../clone/tasks/task.ts";
 import { identityLine } from "../../../clone/working-copy/identity.ts";

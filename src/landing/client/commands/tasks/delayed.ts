@@ -5,7 +5,7 @@
  * are read again after each pause, because the agent may have given a task up or replaced it meanwhile.
  */
 import { spell } from "../../../../advice/spell.ts";
-import { isAgentqError } from "../../../../errors.ts";
+import { isAgentqError, orElse } from "../../../../errors.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import { systemClock } from "../../../../platform/clock.ts";
 import { assertBranchIsClear } from "../../call/branch.ts";
@@ -21,7 +21,6 @@ import { describeCandidate } from "../../submission/prepare/candidate.ts";
 import { runSubmit } from "../../submission/run.ts";
 import { deliverOne } from "../../submission/deliver/saved-record.ts";
 import { faultOf, isDelayed, noteFault } from "../../../clone/tasks/faults.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { plainRequest, withFlags } from "../../../clone/tasks/inherit.ts";
 import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
 import { refreshTasks } from "../../../clone/tasks/refresh.ts";

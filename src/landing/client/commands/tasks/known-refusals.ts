@@ -1,5 +1,5 @@
 /** The reminder of commands that do not follow tasks. It reads only the clone's records, and changes none. */
-import { orElse } from "../../../clone/tasks/holdings.ts";
+import { orElse } from "../../../../errors.ts";
 import type { Call } from "../../call/options.ts";
 import { unseenRefusals } from "./reminders.ts";
 

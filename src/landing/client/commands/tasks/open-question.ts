@@ -1,8 +1,8 @@
 /** Remembers that `submit` has asked where a commit belongs, so that `wait` does not succeed without it. */
-import { isAgentqError } from "../../../../errors.ts";
+import { isAgentqError, orElse } from "../../../../errors.ts";
 import { resolveCommit } from "../../../../git/refs/revision.ts";
 import { isReadOnly } from "../../../../platform/fs/read-only.ts";
-import { holds, orElse } from "../../../clone/tasks/holdings.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
 import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import {
   readNotes,

@@ -1,4 +1,5 @@
 /** Finds the work that a checkout has left behind on a detached HEAD, which only the reflog still names. */
+import { orElse } from "../../../../errors.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
@@ -6,7 +7,7 @@ import type { Oid } from "../../../../git/types.ts";
 import { mergeTrees } from "../../../../merge/merge-trees.ts";
 import { isReadOnly } from "../../../../platform/fs/read-only.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
-import { holds, orElse, unlandedCommits } from "../../../clone/tasks/holdings.ts";
+import { holds, unlandedCommits } from "../../../clone/tasks/holdings.ts";
 import type { Task } from "../../../clone/tasks/task.ts";
 import { newDraft } from "../../../clone/working-copy/switch/drafts.ts";
 import { changedPaths, summaryOf } from "../../../integrate/provenance/commits.ts";

@@ -1,6 +1,6 @@
 /** A task never goes backwards: unless the agent names or amends it, no ticket takes its files to an earlier state. */
 import { spell } from "../../../../advice/spell.ts";
-import { AgentqError } from "../../../../errors.ts";
+import { AgentqError, orElse } from "../../../../errors.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
@@ -8,7 +8,7 @@ import { shortIds } from "../../../integrate/earlier-work.ts";
 import { recordedIn } from "../../../integrate/provenance/headers.ts";
 import { submitFlags, type SubmitRequest } from "../../../clone/outbox/request.ts";
 import { outdatedCommits } from "../../../clone/tasks/copies.ts";
-import { endOf, isMerge, orElse } from "../../../clone/tasks/holdings.ts";
+import { endOf, isMerge } from "../../../clone/tasks/holdings.ts";
 import { union } from "../../../clone/tasks/inherit.ts";
 import { argumentFor, describeTask, fieldsFor, wordsFor } from "../../../clone/tasks/naming.ts";
 import { isHeld } from "../../../clone/tasks/relate.ts";

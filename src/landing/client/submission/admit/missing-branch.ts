@@ -1,9 +1,8 @@
 /** Stops settings that would send every agent to a missing branch, or to another one by omission or by a merge. */
 import { spell } from "../../../../advice/spell.ts";
-import { AgentqError } from "../../../../errors.ts";
+import { AgentqError, orElse } from "../../../../errors.ts";
 import { mergeBases } from "../../../../git/history/history.ts";
 import type { Oid } from "../../../../git/types.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { settingInClone } from "../../../clone/working-copy/last-seen-default.ts";
 import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { CONFIG_FILE } from "../../../settings/branch-config.ts";

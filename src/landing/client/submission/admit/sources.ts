@@ -1,9 +1,10 @@
 /** Where the clone's records say that commits came from. A commit of which they say nothing is the worktree's own. */
+import { orElse } from "../../../../errors.ts";
 import { commitsBetween } from "../../../../git/history/history.ts";
 import { readReflog, type ReflogEntry } from "../../../../git/refs/reflog.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
-import { holds, orElse } from "../../../clone/tasks/holdings.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
 import { ticketNumbers } from "../../../clone/tasks/naming.ts";
 import { isForBranchOf } from "../../../clone/tasks/task.ts";
 import { originalsOf } from "../../../clone/working-copy/fetched-commits.ts";

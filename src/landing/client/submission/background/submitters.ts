@@ -1,6 +1,6 @@
 /** Lets one waiter act for all worktrees of a clone: a run gets its submitter's files, and its submitters get its warnings. */
 import process from "node:process";
-import { isAgentqError } from "../../../../errors.ts";
+import { orElse } from "../../../../errors.ts";
 import { openRepository, type Repository } from "../../../../git/repository/repository.ts";
 import { isSameDirectory } from "../../call/session.ts";
 import { withoutSecrets } from "../../../../secrets/redactor.ts";
@@ -22,13 +22,8 @@ export function createSubmitters(directory: string, state: string, main: Reposit
   /** Null if the worktree has been removed. */
   function open(ticket: number): Repository | null {
     const path = worktreeOfTicket(directory, ticket);
-    try {
-      const found = path === null ? null : openRepository(path);
-      return found && isSameDirectory(found.commonDir, main.commonDir) ? found : null;
-    } catch (error) {
-      if (!isAgentqError(error)) throw error;
-      return null;
-    }
+    const found = path === null ? null : orElse(null, () => openRepository(path));
+    return found && isSameDirectory(found.commonDir, main.commonDir) ? found : null;
   }
 
   function warn(tickets: readonly number[], text: string): void {

@@ -1,7 +1,7 @@
 /** Adds to a result what its submitter needs to recognize it: the title and the files. */
+import { orElse } from "../../../../errors.ts";
 import { pathText } from "../../../../merge/state.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import type { ResultEntry } from "../../../queue/chain/chain.ts";

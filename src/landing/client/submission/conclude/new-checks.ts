@@ -1,10 +1,10 @@
 /** Adds to the result of a ticket that changes the checks: their last lines, or why a set-up may have failed. */
+import { orElse } from "../../../../errors.ts";
 import type { Context } from "../../call/context.ts";
 import { stateOrNull } from "../../call/session.ts";
 import type { ResultEntry } from "../../../queue/chain/chain.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { readNewChecks } from "../../../checks/runs/new-checks.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 
 export async function withNewChecks(

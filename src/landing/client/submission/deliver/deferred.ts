@@ -1,5 +1,6 @@
 /** Lets a saved submission be admitted later as if its submitter were there, even if its worktree is gone by then. */
 import { basename, join } from "node:path";
+import { orElse } from "../../../../errors.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import { type Context, inClone } from "../../call/context.ts";
@@ -7,7 +8,6 @@ import type { LandingSession } from "../../call/session.ts";
 import { MAX_SAVED_REFLOG, type SubmitRequest } from "../../../clone/outbox/request.ts";
 import type { Outbox, SubmissionRecord } from "../../../clone/outbox/submissions.ts";
 import { leadsTo } from "../../../queue/objects/same-origin.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import type { Admission } from "../admit/types.ts";
 
 export function withDeferredFacts(

@@ -1,7 +1,7 @@
 /** Lets the clone's hooks reject a submission before it is recorded, and before it withdraws an earlier one. */
+import { orElse } from "../../../../errors.ts";
 import { mergeBases } from "../../../../git/history/history.ts";
 import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { isInQueue } from "../../../clone/tasks/task.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { submitHooks } from "../../../clone/working-copy/hooks.ts";

@@ -1,8 +1,9 @@
 /** Decides whether a task whose submit has failed is still what its agent wants to land. */
+import { orElse } from "../../../../errors.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import { changedPaths } from "../../../integrate/provenance/commits.ts";
 import { isDelayed } from "../../../clone/tasks/faults.ts";
-import { holds, isMerge, orElse } from "../../../clone/tasks/holdings.ts";
+import { holds, isMerge } from "../../../clone/tasks/holdings.ts";
 import type { TaskStore } from "../../../clone/tasks/store.ts";
 import type { Task } from "../../../clone/tasks/task.ts";
 import { workAmong } from "../../../clone/working-copy/uncommitted.ts";

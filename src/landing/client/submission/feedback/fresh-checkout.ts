@@ -1,5 +1,6 @@
 /** Explains a `--verify-cmd` that has failed where no setting installs the project's dependencies. */
 import { shellWord } from "../../../../advice/shell-word.ts";
+import { orElse } from "../../../../errors.ts";
 import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
 import { ignoredPaths } from "../../../checks/checkouts/ignored-paths.ts";
@@ -10,7 +11,6 @@ import { readCommands } from "../../../setup/init/shell.ts";
 import { detectSettings } from "../../../setup/init/detect.ts";
 import { joinPath, type Project, subfolder } from "../../../setup/init/project.ts";
 import { projectIn } from "../../../setup/init/work-tree-project.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { configAt } from "../prepare/advice.ts";
 import { unnamedSubfolder } from "../prepare/check-place.ts";
 

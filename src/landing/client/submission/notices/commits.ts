@@ -1,5 +1,6 @@
 /** Finds what points at the commits that a landing replaces. */
 import { spell } from "../../../../advice/spell.ts";
+import { orElse } from "../../../../errors.ts";
 import { peel } from "../../../../git/objects/tag.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import { storedPeels } from "../../../../git/refs/refs.ts";
@@ -9,7 +10,6 @@ import type { Notice } from "../../../clone/enqueue/unlanded-secrets.ts";
 import { findingId } from "../../../clone/guard/suspects.ts";
 import { readText } from "../../../clone/guard/findings.ts";
 import { submitFlags } from "../../../clone/outbox/request.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { branchConfigAt } from "../../../settings/branch-config.ts";
 import type { Submission } from "./types.ts";
 

@@ -2,12 +2,12 @@
  * Finds a new name that differs from another only by case. Nothing is fetched for this, so the other name may be
  * unknown until the ticket is queued or has landed, when only a warning is left.
  */
+import { orElse } from "../../../../errors.ts";
 import { commitInfo, mergeBases } from "../../../../git/history/history.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { caseClashes } from "../../../../merge/case-clashes.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import type { Notice } from "../../../clone/enqueue/unlanded-secrets.ts";
 import { findingId } from "../../../clone/guard/suspects.ts";
 import type { Pipeline, Queued } from "../types.ts";

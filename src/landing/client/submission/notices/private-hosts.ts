@@ -1,4 +1,5 @@
 /** A package manager records the address of a registry proxy in its lock file, and other machines may not reach that. */
+import { orElse } from "../../../../errors.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import { isFileMode } from "../../../../git/objects/tree.ts";
 import type { Oid } from "../../../../git/types.ts";
@@ -7,7 +8,6 @@ import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { Notice } from "../../../clone/enqueue/unlanded-secrets.ts";
 import { findingId } from "../../../clone/guard/suspects.ts";
 import { readText } from "../../../clone/guard/findings.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { treeOf } from "./changed-files.ts";
 import type { Submission } from "./types.ts";
 

@@ -1,10 +1,10 @@
 /** Finds the guard's notices: the findings that `scrub` cannot take out, because only the submitter knows the remedy. */
 import type { Flags } from "../../../../advice/command.ts";
+import { orElse } from "../../../../errors.ts";
 import { newCommits } from "../../../../git/history/enumerate.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Notice, Unlanded } from "../../../clone/enqueue/unlanded-secrets.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { changedFiles } from "./changed-files.ts";
 import { citedCommits, tagsLeftBehind } from "./commits.ts";
 import { neededInSubmodules, neededOutputs } from "./left-out.ts";

@@ -1,7 +1,7 @@
 /** Warnings of `submit` about the clone and the queue's settings. They never contact the origin or fail the call. */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { isAgentqError } from "../../../../errors.ts";
+import { isAgentqError, orElse } from "../../../../errors.ts";
 import type { TreeLeaf } from "../../../../git/index/tree-leaves.ts";
 import { readSparseIndex } from "../../../../git/index/index-file.ts";
 import { parseCommit } from "../../../../git/objects/commit.ts";
@@ -19,7 +19,6 @@ import type { Context } from "../../call/context.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { listed } from "../notices/listed.ts";
 import { spell } from "../../../../advice/spell.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 
 /** The index of about 5,000 files. Beyond that, the search would make `submit --no-wait` a third slower. */
 const QUICK_INDEX_BYTES = 512 * 1024;

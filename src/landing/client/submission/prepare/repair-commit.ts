@@ -1,4 +1,5 @@
 /** Shapes the commits of a repair so that the clone's hooks accept them, and a rebase keeps them. */
+import { orElse } from "../../../../errors.ts";
 import { parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
 import { storeTree } from "../../../../git/objects/tree-store.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
@@ -13,7 +14,6 @@ import { summaryOf, treeBefore } from "../../../integrate/provenance/commits.ts"
 import { withPathsOf } from "../../../integrate/provenance/tree-edit.ts";
 import { isPlaceholder } from "../../../integrate/title.ts";
 import { editsInMerge, taskHistory } from "../../../clone/tasks/change.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { lastTicket, type Task } from "../../../clone/tasks/task.ts";
 import { signIfConfigured } from "../../../clone/working-copy/identity.ts";
 

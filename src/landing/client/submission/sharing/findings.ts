@@ -1,10 +1,10 @@
 /** Whether a worktree has been shown the changes that a reviewer requested, and whether its version differs. */
+import { orElse } from "../../../../errors.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { isReadOnly } from "../../../../platform/fs/read-only.ts";
 import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
-import { orElse } from "../../../clone/tasks/holdings.ts";
 import { union } from "../../../clone/tasks/inherit.ts";
 import type { TaskStore } from "../../../clone/tasks/store.ts";
 import { type Attempt, sentBackTicket, type Task } from "../../../clone/tasks/task.ts";

@@ -1,8 +1,9 @@
 /** Before `wait` says that all work has landed, this makes each landing news again that somebody else has reverted. */
+import { orElse } from "../../../../../errors.ts";
 import type { Oid } from "../../../../../git/types.ts";
 import { isChangelog } from "../../../../../merge/names/changelog.ts";
 import { groupBy } from "../../../../../platform/group-by.ts";
-import { holds, isMerge, orElse } from "../../../../clone/tasks/holdings.ts";
+import { holds, isMerge } from "../../../../clone/tasks/holdings.ts";
 import { describeTask } from "../../../../clone/tasks/naming.ts";
 import { firstUnreadTicket, isWatched } from "../../../../clone/tasks/revert-watch.ts";
 import type { Result } from "../../../../clone/tasks/task-event.ts";
