@@ -4,6 +4,7 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../../errors.ts";
 import { makeBelow } from "../../../platform/fs/make-below.ts";
 import { hash } from "../../../platform/hash.ts";
 
@@ -24,21 +25,16 @@ export function sharedThrottle(stateDirectory: () => string, url: string): Share
   return {
     notePause(ms) {
       const end = new Date(Date.now() + Math.min(ms, MAX_PAUSE_MS));
-      try {
+      // After a failure, the others find out with their next push.
+      attempt(() => {
         makeBelow(stateDirectory(), path(), 0o700);
         fs.lutimesSync(path(), end, end);
-      } catch {
-        // The others find out with their next push.
-      }
+      });
     },
     sinceRateLimit() {
-      try {
-        const end = fs.lstatSync(path(), { throwIfNoEntry: false })?.mtimeMs ?? -Infinity;
-        const since = Date.now() - Math.floor(end);
-        return since < -MAX_PAUSE_MS ? Infinity : Math.max(1, since);
-      } catch {
-        return Infinity;
-      }
+      const end = attempt(() => fs.lstatSync(path(), { throwIfNoEntry: false })?.mtimeMs);
+      const since = Date.now() - Math.floor(end ?? -Infinity);
+      return since < -MAX_PAUSE_MS ? Infinity : Math.max(1, since);
     },
   };
 }

@@ -10,7 +10,7 @@
 import { Buffer } from "node:buffer";
 import { randomUUID } from "node:crypto";
 import * as z from "zod/mini";
-import { AgentqError } from "../../../../errors.ts";
+import { AgentqError, attempt } from "../../../../errors.ts";
 import type { Oid, RefUpdate } from "../../../../git/types.ts";
 import { formatOf, OID_PATTERN } from "../../../../git/objects/object-format.ts";
 import { chainCommit, type NewCommit } from "../../../queue/chain/chain-commit.ts";
@@ -101,9 +101,6 @@ export function labelRecords(queue: Queue, signal: AbortSignal): LabelRecords {
 /** A record that cannot be read still shows that its head was seen. */
 function ticketIn(commit: Uint8Array): number | null {
   const text = Buffer.from(commit).toString();
-  try {
-    return z.parse(messageSchema, JSON.parse(text.slice(text.indexOf("\n\n")))).ticket;
-  } catch {
-    return null;
-  }
+  const message = attempt(() => JSON.parse(text.slice(text.indexOf("\n\n"))));
+  return messageSchema.safeParse(message).data?.ticket ?? null;
 }

@@ -11,6 +11,7 @@
 import fs from "node:fs";
 import { hash } from "node:crypto";
 import { dirname, join } from "node:path";
+import { attempt } from "../../../../errors.ts";
 import * as z from "zod/mini";
 import { errnoOf } from "../../../../platform/fs/durable.ts";
 import { lockOpen } from "../../../../platform/fs/flock.ts";
@@ -86,11 +87,8 @@ export function writeNote(directory: string, note: Note): void {
 }
 
 function readNote(directory: string): Note {
-  try {
-    return noteSchema.parse(JSON.parse(fs.readFileSync(`${directory}.json`, "utf8")));
-  } catch {
-    return { pid: null, error: null };
-  }
+  const note = attempt(() => JSON.parse(fs.readFileSync(`${directory}.json`, "utf8")));
+  return noteSchema.safeParse(note).data ?? { pid: null, error: null };
 }
 
 /** The queue's waiters on this machine that have a ticket without a result, also those that have ended. */

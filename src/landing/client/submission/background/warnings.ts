@@ -1,6 +1,7 @@
 /** Keeps a detached waiter's warnings for a worktree's next `submit` or `wait`. Each line of the file is one warning in JSON. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../../../errors.ts";
 import * as z from "zod/mini";
 import { errnoOf } from "../../../../platform/fs/durable.ts";
 import { temporaryPath } from "../../../../platform/fs/temporary.ts";
@@ -14,13 +15,9 @@ const pathOf = (state: string, gitDir: string): string =>
   join(state, "waiters", `warnings-${hash("sha256", fs.realpathSync(gitDir)).slice(0, 16)}`);
 
 function readWarnings(path: string): string[] {
-  return fs.readFileSync(path, "utf8").split("\n").flatMap((line) => {
-    try {
-      return z.string().parse(JSON.parse(line));
-    } catch {
-      return [];
-    }
-  });
+  return fs.readFileSync(path, "utf8").split("\n").flatMap((line) =>
+    attempt(() => z.string().parse(JSON.parse(line))) ?? []
+  );
 }
 
 /** A warning that cannot be written is dropped, because it must not stop a landing. */

@@ -4,6 +4,7 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../../../errors.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 
@@ -18,23 +19,17 @@ const pathIn = ({ gitDir }: Repository): string => join(gitDir, "agentq-subject"
 
 /** Oldest first. */
 export function givenSubjects(repository: Repository): GivenSubject[] {
-  try {
-    const lines = fs.readFileSync(pathIn(repository), "utf8").matchAll(/^(\w+) (.*)/gm);
-    return [...lines].map(([, commit, subject]) => ({ commit: commit!, subject: subject! }));
-  } catch {
-    return [];
-  }
+  const text = attempt(() => fs.readFileSync(pathIn(repository), "utf8")) ?? "";
+  const lines = text.matchAll(/^(\w+) (.*)/gm);
+  return [...lines].map(([, commit, subject]) => ({ commit: commit!, subject: subject! }));
 }
 
 export function noteGivenSubject(repository: Repository, commit: Oid, subject: string): void {
   if (wasGivenSubject(repository, commit, subject)) return;
   const lines = [...givenSubjects(repository), { commit, subject }].slice(-MAX_REMEMBERED)
     .map((one) => `${one.commit} ${one.subject}`);
-  try {
-    fs.writeFileSync(pathIn(repository), lines.join("\n"));
-  } catch {
-    // A later submit then acts like one without -m.
-  }
+  // After a failure, a later submit acts like one without -m.
+  attempt(() => fs.writeFileSync(pathIn(repository), lines.join("\n")));
 }
 
 export const wasGivenSubject = (repository: Repository, commit: Oid, subject: string): boolean =>
