@@ -1,6 +1,7 @@
 /** `agentq commit -m MSG [--amend] [PATH…]` */
 import { isAbsolute, relative, resolve } from "node:path";
 import { addedAndDeleted } from "../../src/landing/client/commands/presentation.ts";
+import { counted } from "../../src/platform/format.ts";
 import { currentDirectory } from "../../src/platform/fs/directory.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
@@ -16,7 +17,7 @@ export const { run }: CommandModule = command(async ({ client, context, args, op
   };
   const document = await client.commit({ ...options, paths: args.map(fromHere) });
   const { amended, commit, files, subject } = document;
-  const count = `${files.length} ${files.length === 1 ? "file" : "files"} changed`;
+  const count = `${counted(files.length, "file")} changed`;
   const made = `${amended ? "amended as" : "committed"} ${
     commit.slice(0, 12)
   }: ${subject} (${count})`;

@@ -1,5 +1,6 @@
 /** `agentq diff [--stat] [--outgoing]` */
 import type { DiffDocument } from "../../src/landing/client/commands/schemas.ts";
+import { counted } from "../../src/platform/format.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine, escapeTerminal } from "../output/escape.ts";
@@ -38,8 +39,6 @@ function statOf({ files }: DiffDocument): string {
         binary ? "binary" : `+${added} -${removed}`
       }`
     ),
-    `${files.length} ${files.length === 1 ? "file" : "files"} changed, +${sum("added")} -${
-      sum("removed")
-    }`,
+    `${counted(files.length, "file")} changed, +${sum("added")} -${sum("removed")}`,
   ].join("\n");
 }

@@ -7,14 +7,11 @@ import {
   splitConflicts,
 } from "../../src/landing/client/commands/presentation.ts";
 import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
+import { abridged } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 
 const MAX_FILES = 50;
 const MAX_LISTED = 5;
-
-const abridged = (items: readonly string[], separator: string): string =>
-  items.slice(0, MAX_LISTED).join(separator) +
-  (items.length > MAX_LISTED ? ` and ${items.length - MAX_LISTED} more` : "");
 
 const nameOf = ({ task, commit, title }: ConflictCause): string =>
   `${task === null ? `commit ${commit.slice(0, 12)}` : `task ${task}`} ${quoteTitle(title)}`;
@@ -25,10 +22,10 @@ export function describeConflict(
   reason?: string,
 ): string {
   const who = changedBy.length > 0
-    ? `, changed by ${abridged(changedBy.map(nameOf), " and ")}`
+    ? `, changed by ${abridged(changedBy.map(nameOf), MAX_LISTED, " and ")}`
     : "";
   if (lines.length > 0) {
-    return `${path}:${abridged(lines, ", ")}${who}${reason ? `: ${reason}` : ""}`;
+    return `${path}:${abridged(lines, MAX_LISTED)}${who}${reason ? `: ${reason}` : ""}`;
   }
   return `${path}${who}${message && `: ${message}`}`;
 }

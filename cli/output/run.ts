@@ -1,4 +1,5 @@
 /** The summary of `run`. */
+import { counted } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
 import { shortReason } from "../commands/queue/common.ts";
@@ -28,9 +29,8 @@ export function describeRun(jobs: readonly JobReport[]): string {
   const others = jobs.filter(({ outcome }) => outcome !== "landed");
   const counts = [...groupBy(others, ({ outcome }) => outcome)]
     .map(([outcome, { length }]) => `, ${length} ${WORDS[outcome]}`);
-  const total = `${jobs.length} job${jobs.length === 1 ? "" : "s"}`;
   return [
     ...others.flatMap(describeJob).map((line) => escapeLine(line)),
-    `${jobs.length - others.length} of ${total} landed${counts.join("")}`,
+    `${jobs.length - others.length} of ${counted(jobs.length, "job")} landed${counts.join("")}`,
   ].join("\n");
 }

@@ -1,6 +1,7 @@
 /** Describes the results of `scrub` and `purge`. */
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import type { PurgeDocument, ScrubDocument } from "../../src/landing/client/commands/schemas.ts";
+import { abridged, counted } from "../../src/platform/format.ts";
 
 const MAX_LISTED = 10;
 
@@ -28,20 +29,13 @@ export function describeScrub(document: ScrubDocument): string {
   return lines.join("\n");
 }
 
-const count = (number: number, noun: string): string =>
-  `${number} ${noun}${number === 1 ? "" : "s"}`;
-
-function tickets(numbers: readonly number[]): string {
-  const more = numbers.length > MAX_LISTED ? ` and ${numbers.length - MAX_LISTED} more` : "";
-  return `ticket${numbers.length === 1 ? "" : "s"} ${
-    numbers.slice(0, MAX_LISTED).join(", ")
-  }${more}`;
-}
+const tickets = (numbers: readonly number[]): string =>
+  `ticket${numbers.length === 1 ? "" : "s"} ${abridged(numbers, MAX_LISTED)}`;
 
 export function describePurge(document: PurgeDocument): string {
   const { branch, applied, refs, removed, waiting, blocking, command, jobs } = document;
-  const what = `${count(document.candidates, "old candidate")} and ${
-    count(document.reports, "report")
+  const what = `${counted(document.candidates, "old candidate")} and ${
+    counted(document.reports, "report")
   }`;
   const verb = applied ? "purged" : "would purge";
   const isPreview = !applied && (refs.length > 0 || jobs !== undefined);
@@ -49,7 +43,7 @@ export function describePurge(document: PurgeDocument): string {
     refs.length === 0
       ? `the queue of ${branch} has nothing to purge`
       : `${verb} ${what} from the queue of ${branch}`,
-    jobs && `${verb} ${count(jobs, "old payload")} from the job queues`,
+    jobs && `${verb} ${counted(jobs, "old payload")} from the job queues`,
     removed.length > 0 && `no longer on the branch: the landing of ${tickets(removed)}`,
     waiting.length > 0 && `still waiting: ${tickets(waiting)}`,
     blocking.length > 0 &&

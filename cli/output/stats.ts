@@ -12,7 +12,7 @@ import {
   type StatsDocument,
   type StatusDocument,
 } from "../../src/landing/client/commands/schemas.ts";
-import { formatDuration } from "../../src/platform/format.ts";
+import { counted, formatDuration } from "../../src/platform/format.ts";
 import { label } from "../../src/queuefs/metrics.ts";
 import { escapeLine } from "./escape.ts";
 import { STAGE_WORDS } from "./states.ts";
@@ -94,9 +94,6 @@ function describeOutcomes(
     `${waiting} still queued`,
   ].join(", ");
 }
-
-const counted = (count: number, noun: string): string =>
-  `${count} ${noun}${count === 1 ? "" : "s"}`;
 
 function taskFigures({ tasks }: StatsDocument): [string, string][] {
   if (tasks === undefined) return [];

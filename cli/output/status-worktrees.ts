@@ -1,7 +1,7 @@
 /** The text output of `status --worktrees`. */
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import type { WorktreesDocument } from "../../src/landing/client/commands/schemas.ts";
-import { formatDuration } from "../../src/platform/format.ts";
+import { counted, formatDuration } from "../../src/platform/format.ts";
 import { escapeLine } from "./escape.ts";
 import { describeTask } from "./status-own.ts";
 import { paragraphs } from "./status.ts";
@@ -49,10 +49,8 @@ function describeWork(
 ): string[] {
   const lines = tasks.map((task) => describeTask(task, branch));
   if (unsubmitted.length > 0) {
-    lines.push(`${plural(unsubmitted.length, "commit")}: ${unsubmitted[0]}`);
+    lines.push(`${counted(unsubmitted.length, "commit")}: ${unsubmitted[0]}`);
   }
-  if (uncommitted > 0) lines.push(plural(uncommitted, "uncommitted file"));
+  if (uncommitted > 0) lines.push(counted(uncommitted, "uncommitted file"));
   return [...lines, ...drafts.map((name) => `draft ${name}`)];
 }
-
-const plural = (count: number, noun: string): string => `${count} ${noun}${count === 1 ? "" : "s"}`;

@@ -15,3 +15,17 @@ export function formatDuration(ms: number): string {
   if (hours! > 0) return `${hours}h ${twoDigits(minutes!)}m`;
   return minutes! > 0 ? `${minutes}m ${twoDigits(seconds)}s` : `${seconds}s`;
 }
+
+/** A number with a noun whose plural ends in "s": `1 file`, `2 files`. */
+export const counted = (count: number, noun: string): string =>
+  `${count} ${noun}${count === 1 ? "" : "s"}`;
+
+/** The first `limit` items, and the number of the others: `a, b and 3 more`. */
+export function abridged(
+  items: readonly (string | number)[],
+  limit: number,
+  separator = ", ",
+): string {
+  const more = items.length > limit ? ` and ${items.length - limit} more` : "";
+  return items.slice(0, limit).join(separator) + more;
+}

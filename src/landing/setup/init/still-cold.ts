@@ -1,6 +1,7 @@
 /** Says what `warm` has not prepared. It reads the branch's settings, and runs nothing. */
 import { shellWord } from "../../../advice/shell-word.ts";
 import { spell } from "../../../advice/spell.ts";
+import { abridged } from "../../../platform/format.ts";
 import type { BranchConfig } from "../../settings/branch-config.ts";
 import { readCommands, type ShellCommand } from "./shell.ts";
 
@@ -63,11 +64,10 @@ function installsIn(script: string): ShellCommand[] {
 }
 
 function list(commands: readonly string[]): string {
-  const all = [...new Set(commands)];
-  const named = all.slice(0, MAX_NAMED).map((command) =>
+  const named = [...new Set(commands)].map((command) =>
     shellWord(
       command.length > MAX_COMMAND_LENGTH ? `${command.slice(0, MAX_COMMAND_LENGTH)}…` : command,
     )
   );
-  return named.join(", ") + (all.length > MAX_NAMED ? ` and ${all.length - MAX_NAMED} more` : "");
+  return abridged(named, MAX_NAMED);
 }
