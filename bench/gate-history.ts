@@ -61,7 +61,7 @@ for (const repo of positionals) {
       const isAutomatic = merged.tree === graph.tree(candidate);
       const kind = !merged.clean ? "resolved" : isAutomatic ? "automatic" : "edited";
       const brought = commitsBetween(db, tip, candidate)
-        .filter((oid) => oid === candidate || graph.get(oid).parentOids.length < 2);
+        .filter((oid) => oid === candidate || graph.get(oid).parents.length < 2);
       const judge = (mode: GateMode) =>
         checkGate(db, { tip, candidate, brought, mode, options: { graph } });
       const strict = judge("strict");

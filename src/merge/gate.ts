@@ -117,11 +117,11 @@ function mergesAmong({ graph }: GateContext, commits: readonly Oid[]): Oid[] {
   const merges: Oid[] = [];
   const stack = commits.toSorted().map((oid) => ({ oid, isDone: false }));
   for (let next = stack.pop(); next; next = stack.pop()) {
-    const { parentOids } = graph.get(next.oid);
-    if (next.isDone && parentOids.length > 1) merges.push(next.oid);
+    const { parents } = graph.get(next.oid);
+    if (next.isDone && parents.length > 1) merges.push(next.oid);
     if (!unvisited.delete(next.oid)) continue;
-    const parents = parentOids.filter((oid) => unvisited.has(oid));
-    stack.push({ ...next, isDone: true }, ...parents.map((oid) => ({ oid, isDone: false })));
+    const open = parents.filter((oid) => unvisited.has(oid));
+    stack.push({ ...next, isDone: true }, ...open.map((oid) => ({ oid, isDone: false })));
   }
   return merges;
 }

@@ -37,7 +37,7 @@ export function blame(
   let commit = side;
   let version = versionIn(commit);
   for (let n = 0; n < MAX_COMMITS && changes.length < MAX_VERSIONS; n++) {
-    const parents = graph.get(commit).parentOids.map((oid) => ({ oid, version: versionIn(oid) }));
+    const parents = graph.get(commit).parents.map((oid) => ({ oid, version: versionIn(oid) }));
     const isSame = ({ oid, mode }: Version) => oid === version.oid && mode === version.mode;
     const parent = parents.find((one) => isSame(one.version)) ?? parents[0];
     if (!parent || isSame(oldest)) break;

@@ -99,7 +99,7 @@ function lostIn(
   { parent, onlyConflicts }: { parent?: Oid; onlyConflicts?: boolean | undefined },
 ): string[] {
   const { graph } = context;
-  const base = graph.addVirtual(graph.tree(parent ?? graph.get(source).parentOids[0]!), []);
+  const base = graph.addVirtual(graph.tree(parent ?? graph.get(source).parents[0]!), []);
   const ours = graph.addVirtual(graph.tree(source), [base]);
   const theirs = graph.addVirtual(graph.tree(onto), [base]);
   const tree = graph.tree(made);

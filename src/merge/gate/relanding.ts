@@ -35,7 +35,7 @@ export function relands(context: GateContext, commits: readonly Oid[], revert: R
 
   function endsUndo(commit: Oid): boolean {
     for (let first = commit, count = 0; own.has(first) && count < MAX_COMMITS; count++) {
-      const [parent, other] = graph.get(first).parentOids;
+      const [parent, other] = graph.get(first).parents;
       if (parent === undefined || other !== undefined) return false;
       const changes = files.trees.differences(graph.tree(parent), graph.tree(commit));
       if (changes.some(({ path }) => !paths.has(path))) return false;

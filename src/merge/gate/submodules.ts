@@ -36,7 +36,7 @@ export function findRewoundSubmodules(
     // A lookup that is thrown away does not keep the trees of all these commits in memory.
     const pinnedIn = (commit: Oid): Oid => treePaths(db).at(graph.tree(commit), path).oid;
     const movesPin = (commit: Oid): boolean =>
-      graph.get(commit).parentOids.slice(0, 1).some((one) => pinnedIn(one) !== pinnedIn(commit));
+      graph.get(commit).parents.slice(0, 1).some((one) => pinnedIn(one) !== pinnedIn(commit));
     const isRevert = (commit: Oid): boolean =>
       revertRecordsIn(messageOf(context, commit)).some(({ named }) =>
         pinnedIn(commit) === proposed.oid &&
@@ -65,10 +65,7 @@ export function findRewoundSubmodules(
 /** Newest first. Generation numbers are left out, so that every machine gets the same list. */
 function newestCommits({ graph }: GateContext, tip: Oid): Oid[] {
   const history = new Exploration(
-    (oid) => {
-      const { parentOids, time } = graph.get(oid);
-      return { parents: parentOids, time, generation: Infinity };
-    },
+    (oid) => ({ ...graph.get(oid), generation: Infinity }),
     [tip],
     [],
   );
