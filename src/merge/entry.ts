@@ -1,11 +1,23 @@
 /** What a tree holds at one path, and the parts of a path. */
-import { isFileMode, isGitlinkMode, isSymlinkMode, isTreeMode, MODE } from "../git/objects/tree.ts";
+import {
+  isFileMode,
+  isGitlinkMode,
+  isSymlinkMode,
+  isTreeMode,
+  MODE,
+  type TreeEntry,
+} from "../git/objects/tree.ts";
 import type { Oid } from "../git/types.ts";
 
 /** A file, symbolic link, submodule or directory. */
 export interface Version {
   readonly mode: number;
   readonly oid: Oid;
+}
+
+/** A version and its path, a byte string. Here "file" includes symbolic links and submodules. */
+export interface File extends Version {
+  readonly path: string;
 }
 
 /** The version at a path that does not exist. */
@@ -34,6 +46,10 @@ export function canonicalMode(mode: number): number {
   if (!isRegular(mode)) return MODE.gitlink;
   return mode & OWNER_MAY_EXECUTE ? MODE.executable : MODE.file;
 }
+
+/** What a tree's entry holds, unless that is a directory. */
+export const fileIn = (entry: TreeEntry | undefined): Version =>
+  entry && !isDirectory(entry.mode) ? { mode: canonicalMode(entry.mode), oid: entry.oid } : NOTHING;
 
 /** The directory that holds a path. The root is "". */
 export function directoryOf(path: string): string {

@@ -8,11 +8,19 @@
 import { AgentqError } from "../errors.ts";
 import type { ObjectDatabase, Oid } from "../git/types.ts";
 import { formatIn } from "../git/objects/object-format.ts";
+import { byteString } from "../platform/fs/path-bytes.ts";
 import { type CommitGraph, commitGraph, mergeBases } from "./graph.ts";
-import { createContext, mergeThree } from "./merge-trees.ts";
-import { byteString, type MergeContext } from "./state.ts";
+import { mergeThree } from "./merge-trees.ts";
 import { atOnce, type Steps } from "./steps.ts";
 import type { MergeOptions, MergeResult } from "./types.ts";
+
+/** What a merge of two commits shares with the merges of its merge bases. */
+interface MergeContext {
+  readonly db: ObjectDatabase;
+  readonly options: MergeOptions;
+  /** Merges of merge bases already made, by depth and the two commits. */
+  readonly mergedBases: Map<string, Oid>;
+}
 
 /**
  * Merges `theirs` into `ours` with agentq's own merge. It nearly always gives git's verdict and clean tree, but conflict
@@ -54,7 +62,7 @@ export function* mergeSteps(
     );
   }
   const labels = options.labels ?? { ours: "ours", theirs: "theirs" };
-  const context = createContext(db, options);
+  const context = { db, options, mergedBases: new Map<string, Oid>() };
   const base = yield* baseTree(context, graph, bases, 1);
   const merged = yield* mergeThree(
     context,

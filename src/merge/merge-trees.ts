@@ -10,10 +10,10 @@
  * Both sides' changes are in a clean result. When in doubt, the merge reports a conflict.
  */
 import type { ObjectDatabase, Oid } from "../git/types.ts";
+import { byteString } from "../platform/fs/path-bytes.ts";
 import { exists } from "./entry.ts";
 import { withMergedAttributes } from "./merged-attributes.ts";
 import { namingBlobsToMerge } from "./missing.ts";
-import { byteString, type MergeContext } from "./state.ts";
 import { atOnce, type Steps } from "./steps.ts";
 import { treePaths } from "./tree-paths.ts";
 import { listChanges } from "./tree/changes.ts";
@@ -24,24 +24,13 @@ import type { MergeJob, Outcome } from "./tree/model.ts";
 import { byPath } from "./tree/renames.ts";
 import { renamesOf, trackFiles } from "./tree/tracked-files.ts";
 import { writeMergedTree } from "./tree/write.ts";
-import type { Conflict, ConflictStage, MergeOptions, PairedVersions } from "./types.ts";
+import type { ConflictStage, MergeOptions, MergeResult } from "./types.ts";
 
-export interface TreeMerge {
-  readonly clean: boolean;
-  readonly tree: Oid;
-  readonly conflicts: readonly Conflict[];
-  readonly stages: readonly ConflictStage[];
-  readonly messages: readonly string[];
-  readonly paired: ReadonlyMap<string, PairedVersions>;
-}
-
-export function createContext(db: ObjectDatabase, options: MergeOptions): MergeContext {
-  return { db, options, mergedBases: new Map() };
-}
+export type TreeMerge = Omit<MergeResult, "ours" | "theirs" | "bases" | "baseTree">;
 
 /** Merges three trees; labels are byte strings. `depth` counts merges of merge bases. */
 export function* mergeThree(
-  { db, options }: MergeContext,
+  { db, options }: Pick<MergeJob, "db" | "options">,
   depth: number,
   labels: readonly [base: string, ours: string, theirs: string],
   roots: readonly [base: Oid, ours: Oid, theirs: Oid],
@@ -111,5 +100,5 @@ export function mergeTrees(
 ): TreeMerge {
   const { labels = { ours: "ours", theirs: "theirs" } } = options;
   const bytes = ["base", byteString(labels.ours), byteString(labels.theirs)] as const;
-  return atOnce(mergeThree(createContext(db, options), 0, bytes, [base, ours, theirs]));
+  return atOnce(mergeThree({ db, options }, 0, bytes, [base, ours, theirs]));
 }

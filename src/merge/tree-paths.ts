@@ -8,7 +8,7 @@ import {
 } from "../git/objects/tree-listing.ts";
 import type { ObjectReader, Oid } from "../git/types.ts";
 import { isEmptyTree } from "../git/objects/object-format.ts";
-import { canonicalMode, NOTHING, type Version } from "./entry.ts";
+import { canonicalMode, exists, fileIn, NOTHING, type Version } from "./entry.ts";
 
 export interface TreePaths {
   /** The entries of one directory, by name. */
@@ -69,11 +69,7 @@ export function treePaths(db: ObjectReader): TreePaths {
   }
 
   /** Compares two directories. Differing files are added to `into`, and differing subdirectories to `open`. */
-  function compare(
-    { left, right, prefix }: OpenPair,
-    into: Difference[],
-    open: OpenPair[],
-  ): void {
+  function compare({ left, right, prefix }: OpenPair, into: Difference[], open: OpenPair[]): void {
     if (left === right) return;
     const [onlyLeft, onlyRight] = unsharedEntries(listing(left), listing(right));
     const [a, b] = [byName(onlyLeft), byName(onlyRight)];
@@ -82,15 +78,8 @@ export function treePaths(db: ObjectReader): TreePaths {
       const y = b.get(name);
       if (x && y && x.oid === y.oid && canonicalMode(x.mode) === canonicalMode(y.mode)) continue;
       const path = prefix + name;
-      const fileX = x && !isTreeMode(x.mode) ? x : undefined;
-      const fileY = y && !isTreeMode(y.mode) ? y : undefined;
-      if (fileX || fileY) {
-        into.push({
-          path,
-          left: fileX ? { mode: canonicalMode(fileX.mode), oid: fileX.oid } : NOTHING,
-          right: fileY ? { mode: canonicalMode(fileY.mode), oid: fileY.oid } : NOTHING,
-        });
-      }
+      const files = { path, left: fileIn(x), right: fileIn(y) };
+      if (exists(files.left) || exists(files.right)) into.push(files);
       const dirX = x && isTreeMode(x.mode) ? x.oid : null;
       const dirY = y && isTreeMode(y.mode) ? y.oid : null;
       if (dirX || dirY) open.push({ left: dirX, right: dirY, prefix: path + "/" });

@@ -1,9 +1,8 @@
 /** Finds the commit that brought a dropped change, for the report. */
 import type { Oid } from "../../git/types.ts";
-import type { Version } from "../entry.ts";
+import type { File, Version } from "../entry.ts";
 import { treePaths } from "../tree-paths.ts";
 import type { MergeResult } from "../types.ts";
-import type { File } from "./files.ts";
 import { type DiffLine, type GateContext, keyOf } from "./finding.ts";
 import { hasWords, keysOf } from "./lines.ts";
 

@@ -1,7 +1,7 @@
 /** The paths that a ticket names with `--drop`. Findings in these files do not refuse it. */
 import { quotePath, shellPath, unquotePath } from "../../git/paths/path-quote.ts";
 import { compileWildmatch } from "../../git/paths/wildmatch.ts";
-import { byteString } from "../state.ts";
+import { byteString } from "../../platform/fs/path-bytes.ts";
 
 /**
  * Tests a path against `drops`. Each is a file, a directory, or a glob in which `*` also matches slashes. A

@@ -1,7 +1,7 @@
 /** Rules 2 to 4 on one file: its lines, its mode, or its whole content if that is not text. */
-import { isRegular, type Version } from "../entry.ts";
+import { type File, isRegular, type Version } from "../entry.ts";
 import { condense, type Condensed } from "./condense.ts";
-import type { File, Files } from "./files.ts";
+import type { Files } from "./files.ts";
 import type { DiffHunk } from "./finding.ts";
 import { droppedEdits, type MergedTexts } from "./hunks.ts";
 import { compareTexts, type Edit, editBetween, type Range, type Text } from "./lines.ts";

@@ -2,14 +2,7 @@
 import { MODE, type TreeEntry } from "../../git/objects/tree.ts";
 import type { Oid } from "../../git/types.ts";
 import { type TreeListing, unsharedEntries } from "../../git/objects/tree-listing.ts";
-import {
-  canonicalMode,
-  exists,
-  isDirectory,
-  NOTHING,
-  sameVersion,
-  type Version,
-} from "../entry.ts";
+import { exists, fileIn, isDirectory, NOTHING, sameVersion, type Version } from "../entry.ts";
 import {
   type BySide,
   mapThree,
@@ -95,9 +88,6 @@ function changedNames(listings: Three<TreeListing>): Set<string> {
 }
 
 const asDirectory = (oid: Oid): Version => ({ mode: MODE.tree, oid });
-
-const fileIn = (entry: TreeEntry | undefined): Version =>
-  entry && !isDirectory(entry.mode) ? { mode: canonicalMode(entry.mode), oid: entry.oid } : NOTHING;
 
 const directoryIn = (entry: TreeEntry | undefined): Version =>
   entry && isDirectory(entry.mode) ? asDirectory(entry.oid) : NOTHING;

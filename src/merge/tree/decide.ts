@@ -18,6 +18,7 @@ import { Buffer } from "node:buffer";
 import { groupBy } from "../../platform/group-by.ts";
 import {
   exists,
+  type File,
   isRegular,
   isSubmodule,
   NOTHING,
@@ -29,7 +30,6 @@ import type { Steps } from "../steps.ts";
 import type { PairedVersions } from "../types.ts";
 import * as messages from "./messages.ts";
 import {
-  type File,
   mapThree,
   type MergeJob,
   mergeValues,

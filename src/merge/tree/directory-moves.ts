@@ -5,10 +5,10 @@
  * That is a guess, so by default each file that follows it is a conflict for a person to confirm.
  */
 import { groupBy } from "../../platform/group-by.ts";
-import { ancestorsOf, baseName, directoryOf, exists, isDirectory } from "../entry.ts";
+import { ancestorsOf, baseName, directoryOf, exists, type File, isDirectory } from "../entry.ts";
 import type { Changes } from "./changes.ts";
 import * as messages from "./messages.ts";
-import { type BySide, type File, type MergeJob, opposite, type Side, SIDES } from "./model.ts";
+import { type BySide, type MergeJob, opposite, type Side, SIDES } from "./model.ts";
 import type { Renames } from "./renames.ts";
 import { directoriesInQuestion, type TrackedFile } from "./tracked-files.ts";
 

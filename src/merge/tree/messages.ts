@@ -1,14 +1,7 @@
 /** The sentences in which a tree merge explains its conflicts. */
-import { isLink, isSubmodule, type Version } from "../entry.ts";
+import { type File, isLink, isSubmodule, type Version } from "../entry.ts";
 import { pathText } from "../state.ts";
-import {
-  type BySide,
-  type File,
-  type MergeJob,
-  opposite,
-  type Problem,
-  type Side,
-} from "./model.ts";
+import { type BySide, type MergeJob, opposite, type Problem, type Side } from "./model.ts";
 
 type Labelled = Pick<MergeJob, "labels">;
 

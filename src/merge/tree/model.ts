@@ -36,11 +36,6 @@ export interface MergeJob {
   readonly depth: number;
 }
 
-/** A version and its path. Here "file" includes symbolic links and submodules. */
-export interface File extends Version {
-  readonly path: string;
-}
-
 /** A reason why the merge is not clean. */
 export interface Problem {
   readonly type: ConflictType;

@@ -5,9 +5,8 @@
 import type { ObjectReader } from "../../git/types.ts";
 import { isEmptyBlob } from "../../git/objects/object-format.ts";
 import { groupBy } from "../../platform/group-by.ts";
-import { baseName, directoryOf, isRegular } from "../entry.ts";
+import { baseName, directoryOf, type File, isRegular } from "../entry.ts";
 import type { Steps } from "../steps.ts";
-import type { File } from "./model.ts";
 import { haveComparableSizes, similarPairs } from "./similar-pairs.ts";
 import { similarityOf } from "./similarity.ts";
 

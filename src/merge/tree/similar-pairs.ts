@@ -6,8 +6,8 @@
  * two files that prefer each other, and no better pair can claim either. A file is scored three times at most, on average.
  */
 import type { ObjectReader } from "../../git/types.ts";
+import type { File } from "../entry.ts";
 import type { Steps } from "../steps.ts";
-import type { File } from "./model.ts";
 import { ShingleIndex, type Shingles, shinglesOf } from "./similarity.ts";
 
 /** The lowest score of a rename. */

@@ -1,17 +1,17 @@
 /** Follows each changed file from the base to both sides, through renames. */
-import { ancestorsOf, directoryOf, exists, NOTHING, sameKind, type Version } from "../entry.ts";
+import {
+  ancestorsOf,
+  directoryOf,
+  exists,
+  type File,
+  NOTHING,
+  sameKind,
+  type Version,
+} from "../entry.ts";
 import { namingMissing } from "../missing.ts";
 import type { Steps } from "../steps.ts";
 import { added, changed, type Changes, removed } from "./changes.ts";
-import {
-  type BySide,
-  type File,
-  type MergeJob,
-  opposite,
-  type Problem,
-  type Side,
-  SIDES,
-} from "./model.ts";
+import { type BySide, type MergeJob, opposite, type Problem, type Side, SIDES } from "./model.ts";
 import { pairRenames, type Renames } from "./renames.ts";
 
 /** One file in the three trees. It is null in a tree that lacks it. An added file has one side only. */

@@ -1,6 +1,6 @@
 /** Says why one of a clone's tasks has stopped. */
 import { listPaths } from "../../../../git/paths/path-quote.ts";
-import { byteString } from "../../../../merge/state.ts";
+import { byteString } from "../../../../platform/fs/path-bytes.ts";
 import { describeTask } from "../naming.ts";
 import { lastTicket, type Task } from "../task.ts";
 
