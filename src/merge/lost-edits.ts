@@ -31,9 +31,11 @@ type Name = keyof GeneratedVersions;
 const NAMES: readonly Name[] = ["base", "side", "other", "input", "output"];
 
 export function lostEdits(versions: GeneratedVersions): LostEdit[] {
-  const { texts, diff, distinct } = compareTexts(NAMES.map((n) => withoutLastCommas(versions[n])));
+  const { texts, diff, countLines } = compareTexts(
+    NAMES.map((n) => withoutLastCommas(versions[n])),
+  );
   const [base, side, , , output] = texts as [Text, Text, Text, Text, Text];
-  const counts = texts.map((text) => countLines(text, distinct));
+  const counts = texts.map(countLines);
   const count = (name: Name, id: number): number => counts[NAMES.indexOf(name)]![id]!;
   const regenerated = diff(side.ids, output.ids);
 
@@ -71,12 +73,6 @@ const touches = ({ at, removed }: Change, { newAt, added }: Change): boolean =>
 
 const wordyLines = (text: Text, from: number, count: number): number[] =>
   filledLines(text, from, count).filter((line) => hasWords(text.key(line)));
-
-function countLines({ ids }: Text, distinct: number): Int32Array {
-  const counts = new Int32Array(distinct);
-  for (const id of ids) counts[id]!++;
-  return counts;
-}
 
 const COMMA = 0x2c;
 

@@ -1,4 +1,5 @@
 /** Compares a text that has conflict markers with its resolution. */
+import { countEach } from "../platform/group-by.ts";
 
 const CONFLICT = /^<{7}[^]*?^>{7}[^\n]*\n?/m;
 
@@ -20,12 +21,8 @@ export function changesOnlyConflicts(marked: string, resolved: string): boolean 
 
 /** Whether no line is in `text` more often than in `source`. */
 export function hasOnlyLinesOf(source: string, text: string): boolean {
-  const unused = new Map<string, number>();
-  for (const line of source.split("\n")) unused.set(line, (unused.get(line) ?? 0) + 1);
-  for (const line of text.split("\n")) {
-    const count = unused.get(line);
-    if (!count) return false;
-    unused.set(line, count - 1);
-  }
-  return true;
+  const available = countEach(source.split("\n"));
+  return [...countEach(text.split("\n"))].every(([line, count]) =>
+    count <= (available.get(line) ?? 0)
+  );
 }

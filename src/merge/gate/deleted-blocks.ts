@@ -17,14 +17,9 @@ export function deletedBlocks(
 ): Loss[] {
   const contents = [file.side, file.other, file.result, file.latest].map(files.text);
   if (!contents.every((content) => content !== null)) return [];
-  const { texts, diff, distinct } = compareTexts(contents);
+  const { texts, diff, countLines } = compareTexts(contents);
   const [side, other, result, latest] = texts as [Text, Text, Text, Text];
 
-  function countLines({ ids }: Text): Int32Array {
-    const counts = new Int32Array(distinct);
-    for (const id of ids) counts[id]!++;
-    return counts;
-  }
   const [inSide, inOther] = [countLines(side), countLines(other)];
 
   /** Tests lines of `side`. A repeated line passes as often as `text` lacks it. */

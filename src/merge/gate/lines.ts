@@ -24,6 +24,8 @@ export interface Comparison {
   /** The line numbers in `Text.ids` are below this. */
   readonly distinct: number;
   diff(before: Int32Array, after: Int32Array): readonly Change[];
+  /** How often the text has each line, by its id. */
+  countLines(text: Text): Int32Array;
 }
 
 const LF = 10;
@@ -47,6 +49,11 @@ export function compareTexts(contents: readonly Uint8Array[]): Comparison {
     texts: contents.map((data) => texts[unique.indexOf(data)]!),
     distinct: classes,
     diff: (before, after) => before === after ? [] : diffLines(before, after, tables),
+    countLines(text) {
+      const counts = new Int32Array(classes);
+      for (const id of text.ids) counts[id]!++;
+      return counts;
+    },
   };
 }
 

@@ -4,7 +4,7 @@
  */
 import { groupBy } from "../../platform/group-by.ts";
 import type { Block } from "./changelog-blocks.ts";
-import type { Three } from "./merge-blocks.ts";
+import { mapThree, type Three } from "./merge-blocks.ts";
 
 type Blocks = readonly Block[];
 
@@ -22,11 +22,7 @@ export function alignEntries(versions: Three<Blocks>): Three<Blocks> | null {
   if (versions.map(entryKeys).some((keys) => new Set(keys).size < keys.length)) return null;
   const removed = removedEntries(versions);
   if (removed === null) return null;
-  let [base, left, right] = versions.map((blocks) => without(blocks, removed)) as [
-    Blocks,
-    Blocks,
-    Blocks,
-  ];
+  let [base, left, right] = mapThree(versions, (blocks) => without(blocks, removed));
   // A moved entry counts as inserted by the side that moved it.
   const [byLeft, byRight] = [displacedIn(left, base), displacedIn(right, base)];
   base = without(without(base, byLeft), byRight);

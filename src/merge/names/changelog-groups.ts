@@ -6,9 +6,10 @@
  *
  * A group that both sides have is merged first, like a changelog of its own. All versions then agree on that item.
  */
+import { countEach } from "../../platform/group-by.ts";
 import { type Block, changelogBlocks } from "./changelog-blocks.ts";
 import { mergeChangelog } from "./changelog.ts";
-import type { Three } from "./merge-blocks.ts";
+import { mapThree, type Three } from "./merge-blocks.ts";
 
 interface Group {
   /** The first line. */
@@ -23,10 +24,10 @@ const SECTION = "# Unreleased\n";
 
 /** Returns the merged text, or null if the conflict stays. The result is the same if the sides are swapped. */
 export function mergeGroupedChangelog(texts: Three<string>): string | null {
-  const versions = texts.map(changelogBlocks);
+  const versions = mapThree(texts, changelogBlocks);
   // Any other item is an entry with details, and two versions of it conflict.
   const labels = new Set(
-    versions[0]!.filter(({ unreleased }) => unreleased === null)
+    versions[0].filter(({ unreleased }) => unreleased === null)
       .flatMap((block) => groupOf(block)?.label ?? []),
   );
   const [base, left, right] = versions.map((blocks) => unreleasedGroups(blocks, labels));
@@ -42,10 +43,12 @@ export function mergeGroupedChangelog(texts: Three<string>): string | null {
   }
   if (replacements.size === 0) return null;
 
-  const [agreedBase, agreedLeft, agreedRight] = versions.map((blocks) =>
-    blocks.map((block) => block.gap + (replacements.get(keyOf(block)) ?? block.text)).join("")
+  const agreed = mapThree(
+    versions,
+    (blocks) =>
+      blocks.map((block) => block.gap + (replacements.get(keyOf(block)) ?? block.text)).join(""),
   );
-  const merged = mergeChangelog([agreedBase!, agreedLeft!, agreedRight!]);
+  const merged = mergeChangelog(agreed);
   return merged === null || doublesAnEntry(texts, merged) ? null : merged;
 }
 
@@ -94,10 +97,5 @@ function doublesAnEntry([, ...sides]: Three<string>, merged: string): boolean {
   );
 }
 
-function countEntries(text: string): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const [, entry] of text.matchAll(/^ *[-*+][ \t]+(.*)/gm)) {
-    counts.set(entry!, (counts.get(entry!) ?? 0) + 1);
-  }
-  return counts;
-}
+const countEntries = (text: string): Map<string, number> =>
+  countEach([...text.matchAll(/^ *[-*+][ \t]+(.*)/gm)].map(([, entry]) => entry!));

@@ -2,7 +2,7 @@
  * Merges three versions of a block. Entries that nobody changed divide it into chunks. A chunk that both sides changed is
  * merged by line if possible, and otherwise by name. Every choice is symmetric, so the order of the sides does not matter.
  */
-import { groupBy } from "../../platform/group-by.ts";
+import { countEach, groupBy } from "../../platform/group-by.ts";
 import { type Block, type Entry, renderEntries, STATEMENT_CLAIM, unnamed } from "./outline.ts";
 
 /** The base's version, and the versions of the two sides. */
@@ -297,11 +297,7 @@ function repeatsWords(texts: Three<string>, merged: string): boolean {
   });
 }
 
-function countWords(text: string): Map<string, number> {
-  const counts = new Map<string, number>();
-  for (const word of text.match(/\w+/g) ?? []) counts.set(word, (counts.get(word) ?? 0) + 1);
-  return counts;
-}
+const countWords = (text: string): Map<string, number> => countEach(text.match(/\w+/g) ?? []);
 
 /** If one side spread a list over several lines, the other side's entries get a line each too. */
 function withListLayout(entries: readonly Entry[], [, left, right]: Three<Block>): Entry[] {

@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { asBuffer } from "../../git/objects/oid.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { mergeTexts } from "../text/merge3.ts";
-import type { Three } from "./merge-blocks.ts";
+import { mapThree, type Three } from "./merge-blocks.ts";
 import {
   mapRuns,
   type Page,
@@ -27,16 +27,11 @@ interface Alignment {
   readonly displaced: readonly Part[];
 }
 
-const each = <T, U>(
-  [base, ours, theirs]: Three<T>,
-  map: (one: T) => U,
-): Three<U> => [map(base), map(ours), map(theirs)];
-
 const isSameOrder = (one: Page, other: Page): boolean => one.every((part, i) => part === other[i]);
 
 /** Takes a base, a merged text and a model. Gives the new units of the merged text the order of the model. */
 export function orderLike(path: string, texts: Three<string>): string {
-  const [base, merged, model] = each(texts, (text) => parsePage(path, text));
+  const [base, merged, model] = mapThree(texts, (text) => parsePage(path, text));
   const positions = positionsIn(model);
   for (const { name } of unitsIn(base)) positions.delete(name);
   return textOfPage(mapRuns(merged, (run) => sortRun(run, positions)));
@@ -88,7 +83,7 @@ export function doublesUnit(path: string, texts: Three<string>, merged: string):
 
 /** Gives each run the order of the side that has reordered it. If both have, or neither, their side decides. */
 function inOneOrder(pages: Three<Page>): Three<Page> {
-  const [inBase, inOurs, inTheirs] = each(pages, positionsIn);
+  const [inBase, inOurs, inTheirs] = mapThree(pages, positionsIn);
   function arrange(run: Page): Page {
     const old = sortRun(run.filter(({ name }) => inBase.has(name)), inBase);
     const [weKeep, theyKeep] = [inOurs, inTheirs].map((side) =>
@@ -96,7 +91,7 @@ function inOneOrder(pages: Three<Page>): Three<Page> {
     );
     return sortRun(run, theyKeep && !weKeep ? inOurs : inTheirs);
   }
-  return each(pages, (page) => mapRuns(page, arrange));
+  return mapThree(pages, (page) => mapRuns(page, arrange));
 }
 
 /** Our side leaves to theirs the units that both have added. */
@@ -108,7 +103,7 @@ function withoutRepeats([base, ours, theirs]: Three<Page>): Three<Page> {
 
 /** What an agent gets by deleting the markers. */
 function unmarked(texts: Three<string>): { text: string; isClean: boolean } {
-  const { data, conflicts } = mergeTexts(...each(texts, (one) => Buffer.from(one, "latin1")), {
+  const { data, conflicts } = mergeTexts(...mapThree(texts, (one) => Buffer.from(one, "latin1")), {
     labels: { ours: "", base: "", theirs: "" },
     // No heading has an underline of this length.
     markerSize: 255,
@@ -124,7 +119,7 @@ function contentOf(page: Page): string {
 
 /** Whether a side has moved a line, or both have added the same one. Most merges have neither, and need no parsing. */
 function mayBeUnaligned(texts: Three<string>): boolean {
-  const [base, ours, theirs] = each(texts, (text) => new Set(text.split("\n")));
+  const [base, ours, theirs] = mapThree(texts, (text) => new Set(text.split("\n")));
   const common = (one: Set<string>, other: Set<string>): string[] =>
     [...one].filter((line) => other.has(line));
   return common(ours, theirs).some((line) => !base.has(line)) ||
@@ -134,10 +129,10 @@ function mayBeUnaligned(texts: Three<string>): boolean {
 /** The versions in one order, with what deleting their markers gives. Null if that changes nothing, or harms a unit. */
 function align(path: string, texts: Three<string>): Alignment | null {
   if (!mayBeUnaligned(texts)) return null;
-  const pages = each(texts, (text) => parsePage(path, text));
+  const pages = mapThree(texts, (text) => parsePage(path, text));
   const ordered = inOneOrder(pages);
   for (const aligned of [ordered, withoutRepeats(ordered)]) {
-    const sides = each(aligned, textOfPage);
+    const sides = mapThree(aligned, textOfPage);
     if (sides.every((side, i) => side === texts[i])) continue;
     const { text, isClean } = unmarked(sides);
     const merged = parsePage(path, text);
@@ -158,7 +153,7 @@ export function isScrambled(path: string, texts: Three<string>, merged: string):
   const page = parsePage(path, merged);
   if (aligned.isClean) return contentOf(aligned.merged) !== contentOf(page);
   // A conflict has both versions of its lines, so it is no model for a finished text.
-  return !keepsSharedUnits(each(texts, (text) => parsePage(path, text)), page) ||
+  return !keepsSharedUnits(mapThree(texts, (text) => parsePage(path, text)), page) ||
     doublesUnit(path, texts, merged);
 }
 
