@@ -5,7 +5,7 @@ import { promisorOf } from "../../src/git/objects/missing-blobs.ts";
 import { shownPath, shownSentence } from "../../src/git/paths/path-quote.ts";
 import { serverOf } from "../../src/git/transport/origin.ts";
 import { openReportingOrigin, originUrlOrNull } from "../../src/landing/client/call/context.ts";
-import { pairMerger, toFailedMerge, toMergeDocument } from "../../src/merge/merge-pair.ts";
+import { type MergeDocument, pairMerger, toMergeDocument } from "../../src/merge/merge-pair.ts";
 import { byNameResolver } from "../../src/merge/names/merge-by-name.ts";
 import type { ConflictResolver, MergeResult } from "../../src/merge/types.ts";
 import { inputLines } from "../args/input.ts";
@@ -31,9 +31,9 @@ export async function run(
   if (ours === undefined || theirs === undefined) {
     throw new AgentqError("usage", "merge-tree takes two commits: OURS THEIRS");
   }
-  const result = await merge(ours, theirs);
-  context.print(toMergeDocument(result), () => describe(result));
-  return result.clean ? 0 : 1;
+  const document = toMergeDocument(await merge(ours, theirs));
+  context.print(document, () => describe(document));
+  return document.clean ? 0 : 1;
 }
 
 type Merger = (ours: string, theirs: string) => Promise<MergeResult>;
@@ -65,10 +65,7 @@ function supplyingMerger(context: Context, resolveConflict: ConflictResolver | u
 }
 
 /** Prints one document for each input line, in order. A pair that cannot be merged gets an error document. */
-async function answerLines(
-  context: Context,
-  merge: Merger,
-): Promise<number> {
+async function answerLines(context: Context, merge: Merger): Promise<number> {
   for await (const line of inputLines(context.signal)) {
     if (line.trim() === "") continue;
     const [ours = "", theirs = "", ...more] = line.trim().split(/\s+/);
@@ -82,19 +79,15 @@ async function answerLines(
       document = toMergeDocument(await merge(ours, theirs));
     } catch (thrown) {
       context.signal.throwIfAborted();
-      document = toFailedMerge(ours, theirs, toAgentqError(thrown));
+      document = { schema: "agentq.merge/1", ours, theirs, error: toAgentqError(thrown).toJSON() };
     }
     writeOut(`${safeJson(document)}\n`);
   }
   return 0;
 }
 
-function describe(result: MergeResult): string {
-  const lines = [`${result.clean ? "clean" : "conflicts"} ${result.tree}`];
-  const { conflicts, messages } = toMergeDocument(result) as ReturnType<typeof toMergeDocument> & {
-    conflicts: { path: string; type: string; regions: string[] }[];
-    messages: string[];
-  };
+function describe({ clean, tree, conflicts, messages }: MergeDocument): string {
+  const lines = [`${clean ? "clean" : "conflicts"} ${tree}`];
   for (const { path, type, regions } of conflicts) {
     lines.push(
       `  ${shownPath(path)} (${type})${regions.length > 0 ? ` lines ${regions.join(", ")}` : ""}`,

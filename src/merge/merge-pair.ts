@@ -1,6 +1,5 @@
 /** Merges two revisions for `merge-tree` and builds its JSON document. */
 import * as z from "zod/mini";
-import type { AgentqError } from "../errors.ts";
 import { pacer } from "../git/repository/pacer.ts";
 import type { Repository } from "../git/repository/repository.ts";
 import { resolveCommit } from "../git/refs/revision.ts";
@@ -12,31 +11,30 @@ import { pathText } from "./state.ts";
 import { inTurns } from "./steps.ts";
 import type { ConflictResolver, MergeResult } from "./types.ts";
 
-/** `agentq.merge/1`. */
-export const mergeDocument = z.union([
-  z.object({
-    schema: z.literal("agentq.merge/1"),
-    ours: z.string(),
-    theirs: z.string(),
-    bases: z.array(z.string()),
-    clean: z.boolean(),
-    tree: z.string(),
-    conflicts: z.array(z.object({
-      path: z.string(),
-      type: z.string(),
-      regions: z.array(z.string()),
-    })),
-    messages: z.array(z.string()),
-  }),
-  z.object({
-    schema: z.literal("agentq.merge/1"),
-    ours: z.string(),
-    theirs: z.string(),
-    error: z.object({ code: z.string(), message: z.string(), hint: z.string() }),
-  }),
-]);
+const pair = z.object({
+  schema: z.literal("agentq.merge/1"),
+  ours: z.string(),
+  theirs: z.string(),
+});
 
-export type MergeDocument = z.infer<typeof mergeDocument>;
+const mergedDocument = z.extend(pair, {
+  bases: z.array(z.string()),
+  clean: z.boolean(),
+  tree: z.string(),
+  conflicts: z.array(z.object({
+    path: z.string(),
+    type: z.string(),
+    regions: z.array(z.string()),
+  })),
+  messages: z.array(z.string()),
+});
+
+/** `agentq.merge/1`. A pair that could not be merged has an error. */
+export const mergeDocument = z.union([
+  mergedDocument,
+  z.extend(pair, { error: z.object({ code: z.string(), message: z.string(), hint: z.string() }) }),
+]);
+export type MergeDocument = z.infer<typeof mergedDocument>;
 
 /** Returns a function that merges pairs of revisions. Commits are parsed and settings are read only once. */
 export function pairMerger(
@@ -82,9 +80,4 @@ export function toMergeDocument(result: MergeResult): MergeDocument {
     })),
     messages: [...messages],
   };
-}
-
-/** The document for a pair that could not be merged. */
-export function toFailedMerge(ours: string, theirs: string, error: AgentqError): MergeDocument {
-  return { schema: "agentq.merge/1", ours, theirs, error: error.toJSON() as never };
 }

@@ -34,14 +34,10 @@ export function repositoryMergeOptions(repository: Repository, signal?: AbortSig
     if (command === null && recursive === null && config.get(`merge.${name}.name`) === null) {
       continue;
     }
-    drivers.set(name, {
-      ...(command === null ? {} : { command }),
-      ...(recursive === null ? {} : { recursive }),
-    });
+    drivers.set(name, { command: command ?? undefined, recursive: recursive ?? undefined });
   }
   // As in git, both are validated even if only one is used.
   const limits = ["merge.renameLimit", "diff.renameLimit"].map((key) => integer(config, key));
-  const renameLimit = limits[0] ?? limits[1] ?? null;
   const defaultDriver = config.get("merge.default");
   return {
     ...attributeOptions(repository),
@@ -50,7 +46,7 @@ export function repositoryMergeOptions(repository: Repository, signal?: AbortSig
     ...(defaultDriver === null ? {} : { defaultDriver }),
     runDriver: async (call) =>
       (await import("./driver.ts")).runDriver(call, workTree ?? gitDir, signal),
-    ...(renameLimit === null ? {} : { renameLimit }),
+    renameLimit: limits[0] ?? limits[1] ?? undefined,
     directoryRenames: directoryRenames(config),
     abbreviate: abbreviator(repository),
     submodule: (path) => submoduleObjects(repository, path),
