@@ -1,6 +1,5 @@
 /** Collects the licence notices of agentq, of every package that it depends on, and of its runtime. */
 import * as z from "zod/mini";
-import type { NoticeSources } from "./notices/components.ts";
 import {
   dependenciesOf,
   manifestOf,
@@ -10,7 +9,7 @@ import {
   section,
   sourceNotices,
 } from "./notices/packages.ts";
-import { runtimeNotices } from "./notices/runtime.ts";
+import { type Component, runtimeNotices } from "./notices/runtime.ts";
 
 /** `agentq.licenses/1`. */
 export const licensesDocument = z.object({
@@ -44,11 +43,11 @@ const CREDITS = `agentq implements three published designs:
   Apache-2.0 (https://github.com/volcengine/OpenViking).`;
 
 /** @param root the directory of agentq's package.json, with its dependencies installed */
-export function collectNotices(root: string, sources: NoticeSources = {}): string {
+export function collectNotices(root: string, components?: readonly Component[]): string {
   return [
     packageNotice(root),
     section("Credits", CREDITS),
-    ...new Set([...runtimeNotices(root, sources), ...libraryNotices(root)]),
+    ...new Set([...runtimeNotices(root, components), ...libraryNotices(root)]),
   ].join("\n");
 }
 

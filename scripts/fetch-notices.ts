@@ -6,7 +6,8 @@ import { execFileSync } from "node:child_process";
 import { mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
-import { fetchedName, type Upstream, UPSTREAMS } from "../cli/notices/libraries.ts";
+import { type Upstream, UPSTREAMS } from "../cli/notices/libraries.ts";
+import { fetchedName } from "./notices/components.ts";
 import { downloadText, type Servers } from "./notices/download.ts";
 import { downloadSet, PACKAGE_SETS } from "./notices/package-sets.ts";
 

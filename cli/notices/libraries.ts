@@ -90,14 +90,4 @@ export const POLYFILLS: readonly string[] = [
   "vm-browserify",
 ];
 
-/** The name of a fetched text. It has the ref, so that the text of an earlier pin is not used. */
-export const fetchedName = ({ repository, ref }: Upstream): string =>
-  `${repository.replace("/", "+")}@${ref}.txt`;
-
-export const BUN: Upstream = UPSTREAMS.find(({ name }) => name === "Bun")!;
-
-/** The sets of packages whose notices are fetched into one file each, and what a build names as missing without it. */
-export const FETCHED_SETS = {
-  polyfills: { file: `polyfills+${fetchedName(BUN)}`, covers: POLYFILLS },
-  crates: { file: `crates+${fetchedName(BUN)}`, covers: ["the Rust crates in Bun's Cargo.lock"] },
-} as const;
+export const CRATES = "the Rust crates in Bun's Cargo.lock";

@@ -1,6 +1,6 @@
 /** The notices of Bun and of the libraries that it links. Bun's packages list those, but lack their licence files. */
 import * as z from "zod/mini";
-import { missingFrom, type NoticeSources, runtimeComponents } from "./components.ts";
+import { CRATES, POLYFILLS, SHARED_WITH_NODE, UPSTREAMS } from "./libraries.ts";
 import { manifestOf, notInstalled, pinnedPackage, readText, section } from "./packages.ts";
 
 /** The licences that Bun's notice names or implies, by their SPDX ids. */
@@ -37,7 +37,25 @@ SQLite is in the public domain. This software is based in part on the work of th
     }.\nBun's notice and source name each project.`
     : "");
 
-export function runtimeNotices(root: string, sources: NoticeSources): string[] {
+/** A part of Bun. */
+export interface Component {
+  readonly name: string;
+  /** Empty if no source has its notice. */
+  readonly sections: readonly string[];
+}
+
+/** Only the build of an executable looks for these notices. */
+const WITHOUT_NOTICES: readonly Component[] = [
+  ...UPSTREAMS.map(({ name }) => name),
+  ...Object.keys(SHARED_WITH_NODE),
+  ...POLYFILLS,
+  CRATES,
+].map((name) => ({ name, sections: [] }));
+
+export const missingFrom = (components: readonly Component[]): string[] =>
+  components.filter(({ sections }) => sections.length === 0).map(({ name }) => name);
+
+export function runtimeNotices(root: string, components = WITHOUT_NOTICES): string[] {
   const version = manifestOf(root).devDependencies!.bun!;
   const documentation = pinnedPackage("bun-types", root);
   const notice = documentation
@@ -48,7 +66,6 @@ export function runtimeNotices(root: string, sources: NoticeSources): string[] {
     : `${
       notInstalled("bun-types")
     }\nSee https://github.com/oven-sh/bun/blob/bun-v${version}/LICENSE.md.`;
-  const components = runtimeComponents(sources);
   return [
     section(`Bun ${version}`, introduction(version, missingFrom(components))),
     section("Bun's notice", notice),

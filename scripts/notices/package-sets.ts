@@ -1,7 +1,7 @@
 /** The crates and polyfills in Bun. The notices of a set are kept in one file, so a build has all of them or none. */
-import { BUN, FETCHED_SETS } from "../../cli/notices/libraries.ts";
 import { section } from "../../cli/notices/packages.ts";
 import { crateNotice, downloadPackage, npmNotice, type PackageFiles } from "./archives.ts";
+import { BUN, FETCHED_SETS } from "./components.ts";
 import { downloadText, type Servers } from "./download.ts";
 import { cratesIn, type LockedPackage, polyfillsIn } from "./lock-files.ts";
 

@@ -2,13 +2,14 @@
 import { existsSync, readdirSync } from "node:fs";
 import { join } from "node:path";
 import {
-  FETCHED_SETS,
-  fetchedName,
+  CRATES,
+  POLYFILLS,
   SHARED_WITH_NODE,
   type Upstream,
   UPSTREAMS,
-} from "./libraries.ts";
-import { readText, section } from "./packages.ts";
+} from "../../cli/notices/libraries.ts";
+import { readText, section } from "../../cli/notices/packages.ts";
+import type { Component } from "../../cli/notices/runtime.ts";
 
 export interface NoticeSources {
   /** The text of the licence file of Node.js. */
@@ -19,11 +20,17 @@ export interface NoticeSources {
   readonly debianDocs?: string;
 }
 
-export interface Component {
-  readonly name: string;
-  /** Empty if no source has its notice. */
-  readonly sections: readonly string[];
-}
+/** The name of a fetched text. It has the ref, so that the text of an earlier pin is not used. */
+export const fetchedName = ({ repository, ref }: Upstream): string =>
+  `${repository.replace("/", "+")}@${ref}.txt`;
+
+export const BUN: Upstream = UPSTREAMS.find(({ name }) => name === "Bun")!;
+
+/** The sets of packages whose notices are fetched into one file each, and what a build names as missing without it. */
+export const FETCHED_SETS = {
+  polyfills: { file: `polyfills+${fetchedName(BUN)}`, covers: POLYFILLS },
+  crates: { file: `crates+${fetchedName(BUN)}`, covers: [CRATES] },
+} as const;
 
 const NODE_ENTRY = /^- ([^,\n]+), located at .*\n {2}"""\n([^]*?)\n {2}"""/gm;
 
@@ -44,9 +51,6 @@ export function runtimeComponents(sources: NoticeSources): Component[] {
     }),
   ];
 }
-
-export const missingFrom = (components: readonly Component[]): string[] =>
-  components.filter(({ sections }) => sections.length === 0).map(({ name }) => name);
 
 function fromUpstream(upstream: Upstream, { fetched, debianDocs }: NoticeSources): Component {
   const { name, repository, ref, debian } = upstream;
