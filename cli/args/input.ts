@@ -37,13 +37,10 @@ export async function readStandardInput(
       chunks.push(Buffer.from(chunk));
     }
   };
-  const { stopped, forget } = stopping(signal);
   try {
-    await Promise.race([read(), stopped]);
+    await Promise.race([read(), stopping(signal)]);
   } catch (error) {
     throw signal.aborted ? signal.reason : inputFault(error);
-  } finally {
-    forget();
   }
   if (size <= MAX_INPUT_BYTES) return Buffer.concat(chunks);
   throw new AgentqError(
@@ -64,7 +61,7 @@ export async function* inputLines(signal: AbortSignal): AsyncGenerator<string> {
   // The line iterator does not report the stream's errors.
   const broken = new Promise<never>((_, reject) => stream.once("error", reject));
   broken.catch(() => {});
-  const { stopped, forget } = stopping(signal);
+  const stopped = stopping(signal);
   try {
     for (;;) {
       const next = await Promise.race([lines.next(), broken, stopped]);
@@ -74,21 +71,17 @@ export async function* inputLines(signal: AbortSignal): AsyncGenerator<string> {
     }
   } catch (error) {
     throw signal.aborted ? signal.reason : inputFault(error);
-  } finally {
-    forget();
   }
 }
 
-/** Rejects with the signal's reason as soon as it is aborted. */
-function stopping(signal: AbortSignal): { stopped: Promise<never>; forget(): void } {
-  let stop = () => {};
+/** Rejects with the signal's reason as soon as it is aborted. A command reads its input once, so the listener may stay. */
+function stopping(signal: AbortSignal): Promise<never> {
   const stopped = new Promise<never>((_, reject) => {
-    stop = () => reject(signal.reason);
-    if (signal.aborted) stop();
-    signal.addEventListener("abort", stop, { once: true });
+    if (signal.aborted) reject(signal.reason);
+    signal.addEventListener("abort", () => reject(signal.reason), { once: true });
   });
   stopped.catch(() => {}); // The caller may have stopped racing with this promise.
-  return { stopped, forget: () => signal.removeEventListener("abort", stop) };
+  return stopped;
 }
 
 /** Converts an error from reading stdin into `io-error`. */

@@ -57,13 +57,6 @@ function convert(spec: FlagSpec, given: string, source: string): string | number
   return number;
 }
 
-/** The values from the environment or git config: all of them for a list flag, otherwise the last one. */
-function settled(spec: FlagSpec, values: readonly string[], source: string) {
-  return spec.multiple
-    ? values.map((one) => String(convert(spec, one, source)))
-    : convert(spec, values.at(-1)!, source);
-}
-
 /** The values of `agentq.<flag>`, written with or without its hyphens. */
 export function configured(
   config: GitConfig | null,
@@ -81,14 +74,12 @@ export function configured(
   return values.length > 0 ? values : valuesOf(`agentq.${flag.replaceAll("-", "")}`);
 }
 
-/** The source of each flag that was not set on the command line. */
-const sources = new WeakMap<Flags, ReadonlyMap<string, string>>();
-
-const defaulted = new WeakMap<Flags, ReadonlySet<string>>();
+/** The source of each flag that was not set on the command line. It is null if nothing has set the flag. */
+const sources = new WeakMap<Flags, ReadonlyMap<string, string | null>>();
 
 /** Whether the flag has its default because nothing has set it. */
 export const isDefaulted = (flags: Flags, flag: string): boolean =>
-  defaulted.get(flags)?.has(flag) === true;
+  sources.get(flags)?.get(flag) === null;
 
 /** Where a flag was set (`AGENTQ_POLL`, `git config agentq.poll`). Null for the command line or a default. */
 export function sourceOf(flags: Flags, flag: string): string | null {
@@ -107,49 +98,41 @@ export function resolveFlags(
   given: Readonly<Record<string, unknown>>,
   config: (flag: string) => readonly string[],
 ): Flags {
-  const flags: Record<string, string | number | boolean | readonly string[]> = {};
-  const found = new Map<string, string>();
+  const flags: Record<string, Flags[string]> = {};
+  const found = new Map<string, string | null>();
   sources.set(flags, found);
-  const unset = new Set<string>();
-  defaulted.set(flags, unset);
   for (const spec of specs) {
-    const value = given[spec.name];
-    if (Array.isArray(value)) {
-      flags[spec.name] = value.map((one) => String(convert(spec, String(one), `--${spec.name}`)));
-      continue;
+    const { name } = spec;
+    const value = given[name] as string | string[] | boolean | undefined;
+    if (typeof value === "boolean") flags[name] = value;
+    else if (value !== undefined) flags[name] = settled(spec, [value].flat(), `--${name}`);
+    else {
+      const setting = spec.argvOnly ? null : settingOf(spec, config);
+      found.set(name, setting?.source ?? null);
+      if (setting) flags[name] = settled(spec, setting.values, setting.source);
+      else if (spec.default !== undefined) flags[name] = convert(spec, spec.default, name);
     }
-    if (value === true || value === false) {
-      flags[spec.name] = value;
-      continue;
-    }
-    if (typeof value === "string") {
-      flags[spec.name] = convert(spec, value, `--${spec.name}`);
-      continue;
-    }
-    if (!spec.argvOnly) {
-      const variable = environmentName(spec.name);
-      const fromEnvironment = process.env[variable];
-      // As in git, an empty variable counts as unset.
-      const values = spec.multiple
-        ? (fromEnvironment ?? "").split("\n").filter((line) => line !== "")
-        : fromEnvironment
-        ? [fromEnvironment]
-        : [];
-      if (values.length > 0) {
-        flags[spec.name] = settled(spec, values, variable);
-        found.set(spec.name, variable);
-        continue;
-      }
-      const fromConfig = spec.name === "repo" ? [] : config(spec.name);
-      if (fromConfig.length > 0) {
-        const source = `git config agentq.${spec.name}`;
-        flags[spec.name] = settled(spec, fromConfig, source);
-        found.set(spec.name, source);
-        continue;
-      }
-    }
-    unset.add(spec.name);
-    if (spec.default !== undefined) flags[spec.name] = convert(spec, spec.default, spec.name);
   }
   return flags;
+}
+
+/** The values in the environment, or else in git config. */
+function settingOf(
+  { name, multiple }: FlagSpec,
+  config: (flag: string) => readonly string[],
+): { values: readonly string[]; source: string } | null {
+  const variable = environmentName(name);
+  const text = process.env[variable] ?? "";
+  // As in git, an empty variable counts as unset.
+  const values = (multiple ? text.split("\n") : [text]).filter((value) => value !== "");
+  if (values.length > 0) return { values, source: variable };
+  const stored = name === "repo" ? [] : config(name);
+  return stored.length > 0 ? { values: stored, source: `git config agentq.${name}` } : null;
+}
+
+/** Takes all values for a list flag, and otherwise the last one. */
+function settled(spec: FlagSpec, values: readonly string[], source: string): Flags[string] {
+  return spec.multiple
+    ? values.map((one) => String(convert(spec, one, source)))
+    : convert(spec, values.at(-1)!, source);
 }

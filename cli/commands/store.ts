@@ -19,10 +19,6 @@ function storeRoot(context: Context, flags: Flags): string {
   );
 }
 
-function recoverStale(flags: Flags): { recoverStale: boolean } | Record<string, never> {
-  return flags["recover-stale"] === true ? { recoverStale: true } : {};
-}
-
 /** The outbox's store, or null if it does not exist. */
 function submissionsRoot(context: Context): string | null {
   try {
@@ -100,19 +96,16 @@ export const check: CommandModule = onExisting("check", async (context, flags) =
 });
 
 export const unlock: CommandModule = onExisting("unlock", async (context, flags) => {
-  const ownerToken = flags["owner-token"];
+  const ownerToken = flags["owner-token"] as string | undefined;
   const iHaveChecked = flags["i-have-checked"] === true;
   const root = storeRoot(context, flags);
-  if (typeof ownerToken === "string" && !iHaveChecked) {
+  if (ownerToken !== undefined && !iHaveChecked) {
     throw new AgentqError("usage", "--owner-token needs --i-have-checked", {
       hint: "This removes the lock without proof that its owner has exited. First make sure that " +
         "no process uses the store.",
     });
   }
-  const report = await unlockStore(root, {
-    iHaveChecked,
-    ...(typeof ownerToken === "string" ? { ownerToken } : {}),
-  });
+  const report = await unlockStore(root, { iHaveChecked, ownerToken });
   context.print(
     { schema: "agentq.store-unlock/1", root, ...report },
     () =>
@@ -127,7 +120,8 @@ export const unlock: CommandModule = onExisting("unlock", async (context, flags)
 });
 
 export const gc: CommandModule = onExisting("gc", async (context, flags) => {
-  const store = await openStore(storeRoot(context, flags), recoverStale(flags));
+  const options = flags["recover-stale"] === true ? { recoverStale: true } : {};
+  const store = await openStore(storeRoot(context, flags), options);
   const report = await store.gc();
   context.print(
     { schema: "agentq.store-gc/1", root: store.root, ...report },
