@@ -239,3 +239,12 @@ export const SUBMIT_FLAGS: readonly FlagSpec[] = [
     description: "if the commit has already landed, print that result and exit 0",
   },
 ];
+
+/** Flags that mean the same in another command as for `submit`. */
+export const submitFlags = (...names: string[]): FlagSpec[] =>
+  SUBMIT_FLAGS.filter(({ name }) => names.includes(name));
+
+/** A flag that takes the same values as for `submit`, and has a purpose of its own. */
+export function likeSubmit(name: string, description: string): FlagSpec {
+  return { ...submitFlags(name)[0]!, description };
+}

@@ -1,6 +1,12 @@
 /** The commands of the landing queue. */
 import type { CommandSpec } from "../args/spec.ts";
-import { LANDER_FLAGS, SUBMIT_FLAG_GROUPS, SUBMIT_FLAGS, WAIT_FLAGS } from "./landing-flags.ts";
+import {
+  LANDER_FLAGS,
+  likeSubmit,
+  SUBMIT_FLAG_GROUPS,
+  SUBMIT_FLAGS,
+  WAIT_FLAGS,
+} from "./landing-flags.ts";
 import { REPORT_COMMANDS } from "./reports.ts";
 
 const load = (name: keyof typeof import("../commands/landing.ts")) => async () =>
@@ -91,14 +97,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
       description: "the ticket's number, or the id of a commit on the branch",
     }],
     flags: [
-      {
-        name: "message",
-        short: "m",
-        kind: "text",
-        value: "MSG",
-        argvOnly: true,
-        description: 'the commit message (default: Revert "SUBJECT")',
-      },
+      likeSubmit("message", 'the commit message (default: Revert "SUBJECT")'),
       {
         name: "revive",
         kind: "boolean",

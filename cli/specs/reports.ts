@@ -1,5 +1,6 @@
 /** The commands that read the landing queue and change nothing. */
 import type { CommandSpec, FlagSpec } from "../args/spec.ts";
+import { likeSubmit } from "./landing-flags.ts";
 
 const LAST: FlagSpec = {
   name: "last",
@@ -8,6 +9,14 @@ const LAST: FlagSpec = {
   default: "1000",
   min: 1,
   description: "cover the last N finished tickets",
+};
+
+const SINCE: FlagSpec = {
+  name: "since",
+  kind: "text",
+  value: "AGE",
+  argvOnly: true,
+  description: "only the results of this period, such as 30m, 12h or 2d",
 };
 
 export const REPORT_COMMANDS: readonly CommandSpec[] = [
@@ -57,14 +66,10 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
         argvOnly: true,
         description: "show a live view until Ctrl-C; in a pipe or with --json, print each change",
       },
-      {
-        name: "poll",
-        kind: "seconds",
-        value: "S",
-        min: 0.01,
-        description:
-          "with --watch, read the origin every S seconds (default: 1, up to 8 while a network origin is idle)",
-      },
+      likeSubmit(
+        "poll",
+        "with --watch, read the origin every S seconds (default: 1, up to 8 while a network origin is idle)",
+      ),
     ],
     examples: [
       "agentq status",
@@ -91,13 +96,7 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
         min: 0,
         description: "print at most N results (default: 20, or all with --since or --open)",
       },
-      {
-        name: "since",
-        kind: "text",
-        value: "AGE",
-        argvOnly: true,
-        description: "only the results of this period, such as 30m, 12h or 2d",
-      },
+      SINCE,
       {
         name: "open",
         kind: "boolean",
@@ -125,14 +124,10 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
         description:
           "print each new result as it arrives, until Ctrl-C; earlier results are not listed",
       },
-      {
-        name: "poll",
-        kind: "seconds",
-        value: "S",
-        min: 0.01,
-        description:
-          "with --follow, read the origin every S seconds (default: 1, up to 8 while a network origin is idle)",
-      },
+      likeSubmit(
+        "poll",
+        "with --follow, read the origin every S seconds (default: 1, up to 8 while a network origin is idle)",
+      ),
     ],
     examples: [
       "agentq log -n 5",
@@ -173,13 +168,7 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
         default: undefined,
         description: `${LAST.description} (default: 1000, or all with --since)`,
       },
-      {
-        name: "since",
-        kind: "text",
-        value: "AGE",
-        argvOnly: true,
-        description: "only the results of this period, such as 30m, 12h or 2d",
-      },
+      SINCE,
       { name: "prometheus", kind: "boolean", description: "print the Prometheus text format" },
     ],
     examples: ["agentq stats", "agentq stats --since 12h --json", "agentq stats --prometheus"],

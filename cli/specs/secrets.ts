@@ -1,5 +1,6 @@
 /** The commands that remove secrets: from a clone's unlanded commits, and from the queue. */
 import type { CommandSpec } from "../args/spec.ts";
+import { likeSubmit } from "./landing-flags.ts";
 
 export const SECRET_COMMANDS: readonly CommandSpec[] = [
   {
@@ -13,14 +14,7 @@ export const SECRET_COMMANDS: readonly CommandSpec[] = [
       description: "the commit to scrub (default: HEAD)",
       required: false,
     }],
-    flags: [{
-      name: "accept",
-      kind: "text",
-      value: "ID…",
-      multiple: true,
-      argvOnly: true,
-      description: "keep these findings",
-    }],
+    flags: [likeSubmit("accept", "keep these findings")],
     examples: ["agentq scrub"],
     load: () => import("../commands/scrub.ts"),
   },

@@ -1,5 +1,6 @@
 /** The commands that let an agent work without git. */
 import type { CommandSpec } from "../args/spec.ts";
+import { likeSubmit } from "./landing-flags.ts";
 
 export const WORKING_COPY_COMMANDS: readonly CommandSpec[] = [
   {
@@ -66,14 +67,7 @@ export const WORKING_COPY_COMMANDS: readonly CommandSpec[] = [
       variadic: true,
     }],
     flags: [
-      {
-        name: "message",
-        short: "m",
-        kind: "text",
-        value: "MSG",
-        argvOnly: true,
-        description: "the commit message (optional with --amend and during a merge)",
-      },
+      likeSubmit("message", "the commit message (optional with --amend and during a merge)"),
       { name: "amend", kind: "boolean", argvOnly: true, description: "replace the last commit" },
       {
         name: "drop",
