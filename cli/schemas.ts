@@ -46,6 +46,7 @@ const selfTestDocument = z.object({
   schema: z.literal("agentq.self-test/1"),
   system: z.string(),
   directory: z.string(),
+  /** With `--origin`: its URL without credentials, and the branch that the tests used. */
   origin: z.optional(z.string()),
   branch: z.optional(z.string()),
   tests: z.array(z.object({
@@ -57,6 +58,7 @@ const selfTestDocument = z.object({
   })),
   ok: z.boolean(),
 });
+export type SelfTestDocument = z.infer<typeof selfTestDocument>;
 
 /** Document name (`agentq.status/1`) → zod schema. */
 export const DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {

@@ -11,7 +11,7 @@ import { shell } from "../../src/platform/process/shell.ts";
 import type { Context } from "../context.ts";
 import type { Flags } from "../args/spec.ts";
 import { short } from "../output/landing.ts";
-import { agentq, type Finished, makeOrigin, throwIfFailed } from "./scratch-agents.ts";
+import { agentq, type Finished, makeOrigin } from "./scratch-agents.ts";
 
 type Files = Readonly<Record<string, string>>;
 
@@ -62,15 +62,13 @@ function describe({ agent, number, landed, reason }: Outcome): string {
 
 /** Plays the loop that AGENTS.md teaches, and tells each step. */
 async function play({ signal, progress }: Context, dir: string): Promise<Story> {
-  async function call(
+  function call(
     agent: string,
     args: readonly string[],
     cwd = join(dir, agent),
   ): Promise<Finished> {
     const polls = args[0] === "submit" || args[0] === "wait";
-    const finished = await agentq(dir, cwd, agent, signal, polls ? [...args, ...POLL] : args);
-    throwIfFailed(finished);
-    return finished;
+    return agentq(dir, cwd, agent, signal, polls ? [...args, ...POLL] : args);
   }
   async function ask<T>(agent: string, args: readonly string[]): Promise<T> {
     return (await call(agent, args)).document as T;

@@ -11,7 +11,6 @@ import type { Oid } from "../../src/git/types.ts";
 import { selfCommand } from "../../src/platform/process/self.ts";
 
 export interface Finished {
-  readonly agent: string;
   readonly code: number;
   readonly document: Record<string, unknown>;
 }
@@ -80,6 +79,7 @@ export function agentq(
 
 /**
  * Like {@link agentq}, in any environment. Standard output must be a pipe.
+ * @throws the error that the child reported
  * @throws the reason of `options.signal`, once the child has ended and its directory can be removed
  */
 export function runAgentq(
@@ -102,21 +102,16 @@ export function runAgentq(
       // The child's death may be noticed before this process's own signal.
       if (killed === "SIGINT") return reject(new AgentqError("interrupted", "stopped by SIGINT"));
       try {
-        resolve({ agent, code: code ?? 2, document: JSON.parse(out) });
+        const document = JSON.parse(out);
+        const error: Pick<AgentqError, "code" | "message" | "hint"> | undefined = document.error;
+        if (!error) return resolve({ code: code ?? 2, document });
+        const message = `${agent}'s agentq failed: ${error.message}`;
+        reject(new AgentqError(error.code, message, { hint: error.hint }));
       } catch (cause) {
         const ended = killed ? `was killed by ${killed}` : `ended with exit code ${code}`;
         const message = `${agent}'s agentq ${ended} and printed no document.`;
         reject(new AgentqError("internal", message, { cause }));
       }
     });
-  });
-}
-
-/** Rethrows the error that a child process reported. */
-export function throwIfFailed({ agent, document }: Finished): void {
-  const error = document.error as Pick<AgentqError, "code" | "message" | "hint"> | undefined;
-  if (!error) return;
-  throw new AgentqError(error.code, `${agent}'s agentq failed: ${error.message}`, {
-    hint: error.hint,
   });
 }

@@ -7,7 +7,7 @@ import { join } from "node:path";
 import { systemClock } from "../../../src/platform/clock.ts";
 import { selfCommand } from "../../../src/platform/process/self.ts";
 import { shellWord } from "../../../src/platform/process/shell-word.ts";
-import { agentq, environmentOf, makeOrigin, throwIfFailed } from "../scratch-agents.ts";
+import { agentq, environmentOf, makeOrigin } from "../scratch-agents.ts";
 
 /** How long a slow device may take for one step, in seconds. */
 const PATIENCE = 60;
@@ -42,9 +42,7 @@ async function killLander(directory: string, lease: number, signal: AbortSignal)
   const at = (name: string): string => join(directory, name);
   const call: Call = async (agent, ...args) => {
     const cwd = args[0] === "clone" ? directory : at(agent);
-    const finished = await agentq(directory, cwd, agent, signal, args);
-    throwIfFailed(finished);
-    return finished.document;
+    return (await agentq(directory, cwd, agent, signal, args)).document;
   };
   async function holdsLock(): Promise<boolean> {
     const { lock } = await call("ada", "status");

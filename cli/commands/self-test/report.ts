@@ -2,21 +2,10 @@
 import { release } from "node:os";
 import type { Context } from "../../context.ts";
 import { withoutCredentials } from "../../output/redact.ts";
+import type { SelfTestDocument } from "../../schemas.ts";
 
-export interface TestResult {
-  readonly name: string;
-  readonly ok: boolean;
-  readonly message: string;
-  readonly code?: string;
-  readonly hint?: string;
-}
-
-export interface Report {
-  readonly tests: readonly TestResult[];
-  /** With `--origin`: its URL without credentials, and the branch that the tests used. */
-  readonly origin?: string;
-  readonly branch?: string;
-}
+export type Report = Pick<SelfTestDocument, "tests" | "origin" | "branch">;
+export type TestResult = Report["tests"][number];
 
 /** Returns whether all tests passed. */
 export function printReport(context: Context, directory: string, report: Report): boolean {

@@ -7,7 +7,7 @@ import { parseIdentity } from "../../../../src/git/objects/identity.ts";
 import { childEnvironment } from "../../../../src/git/repository/child-environment.ts";
 import { resolveRemote } from "../../../../src/git/transport/remote.ts";
 import type { Context } from "../../../context.ts";
-import { runAgentq, throwIfFailed } from "../../scratch-agents.ts";
+import { runAgentq } from "../../scratch-agents.ts";
 import type { ScratchBranch } from "./scratch-branch.ts";
 
 export interface Agent {
@@ -62,7 +62,6 @@ export function createAgents(context: Context, scratch: string, branch: ScratchB
           signal: kill,
           killSignal: "SIGKILL",
         });
-        throwIfFailed(finished);
         return finished.document;
       },
     };
