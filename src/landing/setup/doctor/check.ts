@@ -1,16 +1,11 @@
 /** The result of one doctor check. */
 import { AgentqError } from "../../../errors.ts";
 import { systemError } from "../../../platform/system-error.ts";
+import type { DoctorDocument } from "../../reports/documents/schemas.ts";
 
-export type CheckStatus = "ok" | "warn" | "fail" | "skip";
-
-export interface Check {
-  readonly name: string;
-  readonly status: CheckStatus;
-  readonly message: string;
-  /** What to do about it; null when there is nothing to do. */
-  readonly hint: string | null;
-}
+/** Its `hint` is null when there is nothing to do. */
+export type Check = DoctorDocument["checks"][number];
+export type CheckStatus = Check["status"];
 
 export const check = (
   name: string,

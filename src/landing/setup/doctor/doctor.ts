@@ -38,10 +38,9 @@ export async function examineOrigin(
   open: () => Promise<Origin>,
   options: OriginDoctorOptions,
 ): Promise<Check[]> {
-  const clock = options.clock ?? systemClock;
   let opened: { queue: Queue; snapshot: Snapshot };
   let origin: Origin | undefined;
-  const began = clock.monotonic();
+  const began = systemClock.monotonic();
   try {
     origin = await open();
     opened = await openQueue(origin, options);
@@ -51,7 +50,7 @@ export async function examineOrigin(
   }
   const { queue, snapshot } = opened;
   options.onOpened?.(queue, snapshot);
-  const took = Math.round(clock.monotonic() - began);
+  const took = Math.round(systemClock.monotonic() - began);
   const { checks: locks, locked } = await lockChecks(queue, options);
   const holder = holderCheck(queue, snapshot, options);
   const config = await configForHost(queue, snapshot, options);

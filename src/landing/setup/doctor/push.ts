@@ -2,7 +2,7 @@
 import { spell } from "../../../advice/spell.ts";
 import type { AgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
-import { type Clock, systemClock } from "../../../platform/clock.ts";
+import { systemClock } from "../../../platform/clock.ts";
 import { lockCommit, readControl } from "../../queue/lease/control.ts";
 import { type Check, check, failed } from "./check.ts";
 import { holderOf, REPLICA_AGAIN_MS, REPLICA_MS } from "../../queue/lease/held-lock.ts";
@@ -15,7 +15,6 @@ export interface PushCheckOptions {
   readonly branch: string | null;
   readonly by: string;
   readonly signal?: AbortSignal;
-  readonly clock?: Clock;
 }
 
 /** How many times to push if the response is lost or another process moves the lock first. */
@@ -28,7 +27,6 @@ export async function pushCheck(
   options: PushCheckOptions,
 ): Promise<Check> {
   const { names, origin } = queue;
-  const clock = options.clock ?? systemClock;
   let snapshot = first;
   try {
     for (let pushes = 1;; pushes++) {
@@ -45,7 +43,7 @@ export async function pushCheck(
       const entry = await lockCommit(old, {
         holder: null,
         by: options.by,
-        at: clock.wall(),
+        at: systemClock.wall(),
         control,
       }, queue.format);
       const pushed = await pushOnce(queue, {
@@ -86,14 +84,14 @@ export async function pushCheck(
 async function isKept(
   { origin, names }: Queue,
   old: Oid | null,
-  { signal, clock = systemClock }: PushCheckOptions,
+  { signal }: PushCheckOptions,
 ): Promise<boolean> {
-  const until = clock.monotonic() + REPLICA_MS;
+  const until = systemClock.monotonic() + REPLICA_MS;
   for (;;) {
     const { refs } = await origin.refs([names.lock], signal);
     if ((refs.get(names.lock) ?? null) !== old) return true;
-    if (clock.monotonic() >= until) return false;
-    await clock.sleep(REPLICA_AGAIN_MS, signal);
+    if (systemClock.monotonic() >= until) return false;
+    await systemClock.sleep(REPLICA_AGAIN_MS, signal);
   }
 }
 

@@ -24,8 +24,7 @@ export function withChecks(
       cache: own.cache ? undefined : cache,
       verify,
     };
-    const settings = Object.entries(added).filter(([, value]) => value !== undefined);
-    text = withSettings(text, settings.map(([key, value]) => [[key], value]), layout);
+    text = withSettings(text, added, layout);
     // With an object in `verify`, settings that were ignored so far can be errors.
     return parseBranchConfig(Buffer.from(text)).checks.length > 0 ? text : null;
   } catch (error) {

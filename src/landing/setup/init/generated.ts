@@ -1,6 +1,6 @@
 /** Replaces the CI's `git diff` after a build with an entry of `regenerate`. That needs no git, and sees new files. */
 import { CONFIG_FILE, type Regenerate } from "../../settings/branch-config.ts";
-import type { Command } from "./ci/types.ts";
+import { type Command, isBuild } from "./ci/types.ts";
 import { buildsInTests, checkCommand, type Checked } from "./entries.ts";
 import { patternFromTop } from "./installs.ts";
 import type { Project } from "./project.ts";
@@ -11,9 +11,6 @@ export interface Comparisons {
   readonly regenerate: readonly Regenerate[];
   readonly warnings: readonly string[];
 }
-
-const isBuild = ({ kinds }: Command): boolean =>
-  kinds.includes("build") && !kinds.includes("tests");
 
 export function planComparisons(project: Project, packages: readonly Checked[]): Comparisons {
   const regenerate: Regenerate[] = [];

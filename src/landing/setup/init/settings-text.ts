@@ -1,5 +1,5 @@
 /** Lays out `agentq.json` so that a project's `prettier --check` accepts it. */
-import { applyEdits, type JSONPath, modify, parse } from "jsonc-parser";
+import { applyEdits, modify, parse } from "jsonc-parser";
 import { DEFAULT_LAYOUT, type Layout } from "./layout.ts";
 
 const isCompound = (value: unknown): value is object => typeof value === "object" && value !== null;
@@ -40,19 +40,17 @@ export function settingsText(
   return linesOf("", settings, "", 0).join("\n") + "\n";
 }
 
-/** A value and its place. An undefined value removes what is there. */
-export type Setting = readonly [path: Readonly<JSONPath>, value: unknown, mode?: "insert"];
-
-/** Edits the text in place, so that its comments stay. */
-export function withSettings(text: string, settings: readonly Setting[], layout: Layout): string {
+/** Sets the defined values in place, so that comments stay. */
+export function withSettings(text: string, settings: object, layout: Layout): string {
   // Line breaks may differ, because a formatter keeps an object on several lines.
   const [written, usual] = [text, settingsText(parse(text) ?? {}, layout)]
     .map((one) => one.replace(/(?<!^\{)\n[ \t]*/g, " ").replace(/(?<=\[) | (?=\])/g, ""));
   const isUnedited = written === usual;
   const formattingOptions = { insertSpaces: !layout.usesTabs, tabSize: layout.indentWidth };
-  for (const [path, value, mode] of settings) {
-    const options = { formattingOptions, isArrayInsertion: mode === "insert" };
-    text = applyEdits(text, modify(text, [...path], value, options));
+  for (const [key, value] of Object.entries(settings)) {
+    if (value !== undefined) {
+      text = applyEdits(text, modify(text, [key], value, { formattingOptions }));
+    }
   }
   return isUnedited ? settingsText(parse(text), layout) : text;
 }

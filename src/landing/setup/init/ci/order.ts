@@ -3,7 +3,7 @@
  * each build whose output they lack in the CI, because they could otherwise pass on that output.
  */
 import { groupBy } from "../../../../platform/group-by.ts";
-import type { CiJob, Command } from "./types.ts";
+import { type CiJob, type Command, isBuild, isTest } from "./types.ts";
 
 interface Placed extends Command {
   /** The builds that its job runs before and after it. */
@@ -12,9 +12,6 @@ interface Placed extends Command {
   /** Its job has no files but the checkout's and those that its adopted commands make. */
   readonly isSelfContained: boolean;
 }
-
-const isTest = ({ kinds }: Command): boolean => kinds.includes("tests");
-const isBuild = (command: Command): boolean => command.kinds.includes("build") && !isTest(command);
 
 /** @param commands all that were adopted from the job, in its order */
 export function withBuildsOfJob<T extends Command>(

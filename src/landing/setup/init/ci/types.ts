@@ -1,5 +1,6 @@
 /** A CI configuration in a form that does not depend on the host. Each reason is a clause, that says what was seen, such as "its CI job starts postgres". */
 import type { CheckKind, Kind } from "../kinds.ts";
+import type { InitDocument } from "../schemas.ts";
 
 export interface CiJob {
   /** The file that defines it. */
@@ -38,18 +39,9 @@ export interface ActionStep {
 }
 
 /** Something that the project checks and `init` does not. */
-export interface LeftOut {
-  /** A CI file or a folder. */
-  readonly source: string;
-  readonly step: string;
-  readonly reason: string;
-  /** If `step` stands for the tests of a package: what would run them. */
-  readonly command?: string;
-  /** Empty if it checks nothing. `other` stands for steps that `init` cannot see. */
+export type LeftOut = Omit<NonNullable<InitDocument["leftOut"]>[number], "kinds"> & {
   readonly kinds: Kind[];
-  /** Set if the step belongs to a CI job that runs tests or linters. `variables` has the names that the job sets. */
-  readonly job?: { readonly name: string; readonly variables: string[] };
-}
+};
 
 /** A part of a package's check. */
 export interface Command {
@@ -66,6 +58,9 @@ export interface Command {
   /** The paths from the top that those calls compare, if `regenerate` can do the same. */
   readonly comparedPaths?: readonly string[] | undefined;
 }
+
+export const isTest = ({ kinds }: Command): boolean => kinds.includes("tests");
+export const isBuild = (one: Command): boolean => one.kinds.includes("build") && !isTest(one);
 
 export const startsServices = (names: readonly string[]): string | null =>
   names.length > 0 ? `its CI job starts ${names.join(" and ")}` : null;

@@ -13,17 +13,12 @@ import { byteString } from "../../../../platform/fs/path-bytes.ts";
 import { runCommand } from "../../../../platform/process/process.ts";
 import { isInstalled } from "../../../settings/sandbox.ts";
 import { readText as readBlob } from "../../../clone/guard/findings.ts";
+import type { Weakness } from "../weak-checks.ts";
 import { readText } from "../work-tree-project.ts";
 import { hookPlace } from "./place.ts";
 import { type HookTarget, INCLUDE_LINE, INCLUDED_FILE, REJECTION, targetOf } from "./script.ts";
 
 const TIMEOUT_MS = 20_000;
-
-export interface Gap {
-  /** A clause. */
-  readonly problem: string;
-  readonly remedy: string;
-}
 
 type Target = Omit<HookTarget, "submit">;
 
@@ -48,7 +43,7 @@ export async function examineHook(
   top: string,
   target: Target,
   signal: AbortSignal,
-): Promise<Gap | null> {
+): Promise<Weakness | null> {
   const own = await gapIn(repository, top, target, signal) ??
     gapInNewWorktrees(repository, top, target);
   if (own) return own;
@@ -88,7 +83,7 @@ async function gapIn(
   top: string,
   { remote, branch }: Target,
   signal: AbortSignal,
-): Promise<Gap | null> {
+): Promise<Weakness | null> {
   const { path, source } = hookPlace(repository, top);
   const remedy =
     `Before its other commands, have that shell script pass its input to: ${INCLUDE_LINE}`;
@@ -120,7 +115,7 @@ function gapInNewWorktrees(
   repository: Repository,
   top: string,
   { remote, branch }: Target,
-): Gap | null {
+): Weakness | null {
   const { path, source, isPerWorktree } = hookPlace(repository, top);
   if (!isPerWorktree) return null;
   if (/^\.(\.|git)\//.test(relative(top, path))) {
