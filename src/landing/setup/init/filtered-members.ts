@@ -51,7 +51,7 @@ function isSelected(filters: readonly string[], folder: string, name: string): b
 export function filteredMembers(project: Project, checks: readonly string[]): Weakness[] {
   const folders = findPackages(project).filter(({ ecosystem }) => ecosystem === "JavaScript")
     .flatMap(({ folder: top, includes }) => {
-      const members = [...manifestsIn(subfolder(project, top), true)]
+      const members = [...manifestsIn(project, top, true)]
         .filter(([folder]) => includes!(folder));
       // A call leads into the scripts of all members, whatever its filter, so those are hidden.
       const hidden = new Set(members.map(([folder]) => joinPath(top, `${folder}/package.json`)));

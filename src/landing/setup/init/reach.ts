@@ -1,6 +1,6 @@
 /** Follows a command into the tasks, package scripts and shell scripts that it calls. */
 import { posix } from "node:path";
-import { denoManifest, type Manifest, manifestsIn } from "./ecosystems/manifest.ts";
+import { denoManifest, manifestsIn } from "./ecosystems/manifest.ts";
 import { recipesOf } from "./ecosystems/recipes.ts";
 import { isHarmless, isKnownTool, isWrapper } from "./kinds.ts";
 import { joinPath, type Project, subfolder } from "./project.ts";
@@ -161,7 +161,7 @@ function packageCall(
   const isInMembers = [program, ...rest].some((word) => IN_MEMBERS.test(word));
   const manifests = program === "deno"
     ? new Map([["", { scripts: denoManifest(subfolder(project, folder))?.tasks ?? {} }]])
-    : manifestsAt(project, folder, isInMembers);
+    : manifestsIn(project, folder, isInMembers);
   // A call into the members skips a top script that is such a call itself. `pnpm -w` asks for the top script.
   const skipsTop = isInMembers && !(program === "pnpm" && rest.includes("-w"));
   const callsMembers = (script: string) => script.split(" ").some((word) => IN_MEMBERS.test(word));
@@ -176,21 +176,6 @@ function packageCall(
       .map((name) => ({ script: scripts[name]!, folder: joinPath(folder, below) }))
   );
   return bodies.length === 0 ? null : { names, bodies, isExact: !isInMembers, appends: true };
-}
-
-/** Each command of a CI may need the same manifests, so they are parsed once. */
-const parsedManifests = new WeakMap<Project, Map<string, Map<string, Manifest>>>();
-
-function manifestsAt(
-  project: Project,
-  folder: string,
-  withMembers: boolean,
-): Map<string, Manifest> {
-  if (!parsedManifests.has(project)) parsedManifests.set(project, new Map());
-  const parsed = parsedManifests.get(project)!;
-  const key = `${withMembers} ${folder}`;
-  if (!parsed.has(key)) parsed.set(key, manifestsIn(subfolder(project, folder), withMembers));
-  return parsed.get(key)!;
 }
 
 function scriptCall(

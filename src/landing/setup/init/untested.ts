@@ -24,7 +24,7 @@ export function untested(project: Project, checks: readonly string[]): Weakness[
   // Beside another package, CMake is no check by default, but may have tests of its own.
   const native = packages.some(({ ecosystem }) => ecosystem === "CMake")
     ? null
-    : cmake(project, []);
+    : cmake(project, { ciCommands: [], jobs: [] });
   if (native) packages.push({ ...native, ecosystem: "CMake", folder: "" });
   const tested = packages.filter((found) => coverageOf(project, found, reached) !== "none");
   const missing = packages.filter((found) =>

@@ -4,6 +4,7 @@ import { listPaths, type Project } from "../project.ts";
 import { resolve } from "../shell.ts";
 import { assignmentsOf, ciInstall } from "./ci-install.ts";
 import {
+  type CiRuns,
   commandLine,
   flagsWithValues,
   inFolder,
@@ -11,17 +12,12 @@ import {
   NO_TESTS,
   type Package,
   portable,
-  type ReachedJob,
   type Recognized,
   REWRITES,
   systemTestsIn,
 } from "./ecosystem.ts";
 
-export function cargo(
-  { has, read }: Project,
-  _: readonly string[],
-  jobs: readonly ReachedJob[] = [],
-): Package | null {
+export function cargo({ has, read }: Project, { jobs }: CiRuns): Package | null {
   if (!has("Cargo.toml")) return null;
   const isWorkspace = /^\[workspace[\].]/m.test(read("Cargo.toml"));
   const scope = isWorkspace ? " --workspace" : "";
@@ -252,7 +248,7 @@ export function dotnet(files: Project): Package | null {
   };
 }
 
-export function cmake(files: Project, ciCommands: readonly string[]): Package | null {
+export function cmake(files: Project, { ciCommands }: CiRuns): Package | null {
   const { read, list } = files;
   const script = read("CMakeLists.txt");
   if (!/^\s*project\s*\(/im.test(script)) return null;

@@ -88,7 +88,8 @@ export function findPackages(project: Project, jobs: readonly CiJob[] = []): Fou
         if (isFallback && outer.test !== NO_TESTS) return true;
         return outer.ecosystem === name && (outer.includes?.(below) ?? true);
       });
-      const detected = isCovered ? null : detect(subfolder(project, folder), ciCommands, ciJobs);
+      if (isCovered) continue;
+      const detected = detect(subfolder(project, folder), { ciCommands, jobs: ciJobs });
       if (detected) found.push({ ...detected, ecosystem: name, folder });
     }
   }

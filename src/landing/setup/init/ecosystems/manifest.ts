@@ -1,7 +1,7 @@
 /** Reads a `package.json` or a `deno.json`. A field of the wrong type counts as missing. */
 import { parse as parseJsonc } from "jsonc-parser";
 import * as z from "zod/mini";
-import { listPaths, type Project } from "../project.ts";
+import { listPaths, type Project, subfolder } from "../project.ts";
 
 const texts = z.catch(z.record(z.string(), z.catch(z.string(), "")), {});
 const list = z.array(z.string());
@@ -39,17 +39,25 @@ export const denoManifest = ({ read }: Project): Manifest | undefined =>
   parseManifest(read("deno.json") || read("deno.jsonc"));
 
 const MANIFEST_DEPTH = 4;
-/** Every command that runs in the members of a workspace needs all their manifests. */
-const workspaces = new WeakMap<Project, Map<string, Manifest>>();
+/** Each command of a CI may need the same manifests, so they are parsed once. */
+const parsedManifests = new WeakMap<Project, Map<string, Map<string, Manifest>>>();
 
-/** The `package.json` of the top folder, and optionally those below it, by folder. */
-export function manifestsIn(files: Project, withSubfolders: boolean): Map<string, Manifest> {
-  if (withSubfolders && workspaces.has(files)) return workspaces.get(files)!;
+/** The `package.json` of a folder, and optionally those below it, by their folders within it. */
+export function manifestsIn(
+  project: Project,
+  folder: string,
+  withSubfolders: boolean,
+): Map<string, Manifest> {
+  if (!parsedManifests.has(project)) parsedManifests.set(project, new Map());
+  const parsed = parsedManifests.get(project)!;
+  const key = `${withSubfolders} ${folder}`;
+  if (parsed.has(key)) return parsed.get(key)!;
+  const files = subfolder(project, folder);
   const manifests = new Map<string, Manifest>();
   for (const path of listPaths(files, withSubfolders ? MANIFEST_DEPTH : 1)) {
     const manifest = /(^|\/)package\.json$/.test(path) && parseManifest(files.read(path));
     if (manifest) manifests.set(path.replace(/\/?package\.json$/, ""), manifest);
   }
-  if (withSubfolders) workspaces.set(files, manifests);
+  parsed.set(key, manifests);
   return manifests;
 }

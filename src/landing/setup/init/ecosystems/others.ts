@@ -3,6 +3,7 @@ import { inOrder, kindOfName } from "../kinds.ts";
 import { listPaths, type Project } from "../project.ts";
 import { ciInstall } from "./ci-install.ts";
 import {
+  type CiRuns,
   commandLine,
   flagsWithValues,
   inFolder,
@@ -10,7 +11,6 @@ import {
   NO_TESTS,
   type Package,
   portable,
-  type ReachedJob,
   type Recognized,
   REWRITES,
   systemTestsIn,
@@ -21,11 +21,7 @@ import { reachedText } from "../reach.ts";
 import { recipesOf } from "./recipes.ts";
 import { purposeOf, scriptHazard } from "./scripts.ts";
 
-export function deno(
-  files: Project,
-  _: readonly string[],
-  jobs: readonly ReachedJob[] = [],
-): Package | null {
+export function deno(files: Project, { jobs }: CiRuns): Package | null {
   const manifest = denoManifest(files);
   if (manifest === undefined) return null;
   const { tasks } = manifest;
@@ -62,11 +58,7 @@ export function deno(
   };
 }
 
-export function ruby(
-  files: Project,
-  _: readonly string[],
-  jobs: readonly ReachedJob[] = [],
-): Package | null {
+export function ruby(files: Project, { jobs }: CiRuns): Package | null {
   const { has, read } = files;
   if (!has("Gemfile")) return null;
   const gems = [
