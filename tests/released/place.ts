@@ -58,6 +58,9 @@ export function makePlace(binary: string, boot: number) {
   };
 }
 
+/** What an agent program sends to `agentq hook` after a tool call in the clone. */
+export const HOOK_EVENT = JSON.stringify({ cwd: "/mnt/clone", hook_event_name: "PostToolUse" });
+
 /** The job queue backends that keep files, and the address of each one's fixture. */
 export const FILE_BACKENDS = {
   store: "store:/mnt/store",

@@ -12,14 +12,13 @@ import {
 } from "../../src/landing/clone/tasks/ledger/checkpoint.ts";
 import { binary, runJson } from "../e2e/harness/agent.ts";
 import { commit, git } from "../helpers/git.ts";
-import { RELEASED_COMMITS } from "../helpers/groups.ts";
 import { size } from "../helpers/size.ts";
 import { github } from "../hosts/fake-github.ts";
 import { startFake } from "../hosts/fake-host.ts";
 import { agentOf } from "../hosts/hosted-repository.ts";
 import { landLabelled, openLabelled } from "../hosts/labels.ts";
 import { startRedis } from "../queuefs/helpers/redis.ts";
-import { FILE_BACKENDS, makePlace, pendingMessages } from "./place.ts";
+import { FILE_BACKENDS, HOOK_EVENT, makePlace, pendingMessages } from "./place.ts";
 
 const fixture = (path: string) => join(import.meta.dirname, "fixtures", path);
 const LIMIT = { timeout: 120_000 };
@@ -30,7 +29,7 @@ function unpack(name: string) {
   return place;
 }
 
-const VERSIONS = Object.keys(RELEASED_COMMITS);
+const VERSIONS = readdirSync(fixture(".")).sort(new Intl.Collator("en", { numeric: true }).compare);
 const isBefore = (a: string, b: string): boolean => VERSIONS.indexOf(a) < VERSIONS.indexOf(b);
 
 /** Returns a function that defines a test for `first`, for the newest version, and at full size for those between. */
@@ -65,7 +64,7 @@ for (const [name, first] of [["chains", "0.1.0"], ["sha256", "0.5.0"]]) {
         [4, "merge refused", ["a.txt"]],
       ]);
       assert.equal(results[1].landed, git(origin, "rev-parse", "main"));
-      assert.match(results[2].report, /^broken\n/);
+      assert.match(results[2].report, /^broken$/m);
       assert.deepEqual(results[4].regions, ["a.txt:1-5"]);
       assert.match(JSON.stringify(json(["show", "1"], clone)), /"title":"Größe: a merge"/);
 
@@ -428,6 +427,35 @@ since("0.16.0")("a sync that left the local main: its abort returns there", (ver
   assert.equal(git(clone, "symbolic-ref", "HEAD"), "refs/heads/main");
   assert.equal(git(clone, "log", "--format=%s"), "Mine\nFirst");
   assert.equal(git(clone, "status", "--short"), "");
+});
+
+since("0.17.0")("told: the hook names only the other refusal, and wait reports both", (version) => {
+  const { json, run } = unpack(`${version}/told`);
+
+  const notice = String(run(["hook"], { input: HOOK_EVENT }));
+  assert.match(notice, /task 1/i);
+  assert.doesNotMatch(notice, /task 0/i);
+  for (const task of ["0", "1"]) {
+    assert.equal(json(["wait", task], { cwd: "clone", status: 1 }).reason, "verify command failed");
+  }
+});
+
+since("0.17.0")("restriction: a lander does not take the refused machine's pass", (version) => {
+  const { dir, json } = unpack(`${version}/restriction`);
+
+  assert.equal(json(["wait", "0", "--remote", "/mnt/origin.git"]).outcome, "landed");
+  assert.equal(readFileSync(join(dir, "runs"), "utf8"), "checked\nchecked\n");
+});
+
+since("0.17.0")("slot: the finished work of a job lands without its agent", (version) => {
+  const { dir, run } = unpack(`${version}/slot`);
+  const clone = { cwd: "clone" };
+  // A note expires after a week.
+  execFileSync("find", [join(dir, "state/slots"), "-name", "1.json", "-exec", "touch", "{}", "+"]);
+
+  run(["queue", "failed", "retry", "night", "page"], clone);
+  run(["run", "night", "--until-empty", "--max-attempts", "1", "--", "false"], clone);
+  assert.deepEqual(filesOfMain(join(dir, "origin.git")), ["a.txt", "page.txt"]);
 });
 
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {

@@ -56,12 +56,15 @@ scenario("search paths lead to the checkout, and the clone still lends its tools
   assert.equal(await seen("npm ci"), `${first}:/usr/bin:/bin NEW/bin:lib`);
 });
 
-scenario("Node finds the package by the checkout's path, in the first run and the next", async () => {
-  const { passes } = project({ "index.js": "exports.isPackage = true;\n" });
-  const check = `node -e 'process.exit(require(process.cwd()).isPackage ? 0 : 1)'`;
-  await passes(check, {}, { PATH: process.env.PATH });
-  await passes(check, {}, { PATH: process.env.PATH });
-});
+scenario(
+  "Node finds the package by the checkout's path, in the first run and the next",
+  async () => {
+    const { passes } = project({ "index.js": "exports.isPackage = true;\n" });
+    const check = `node -e 'process.exit(require(process.cwd()).isPackage ? 0 : 1)'`;
+    await passes(check, {}, { PATH: process.env.PATH });
+    await passes(check, {}, { PATH: process.env.PATH });
+  },
+);
 
 scenario(
   "an editable install loads the checkout, whatever PYTHONPATH is, and borrows ignored modules",
