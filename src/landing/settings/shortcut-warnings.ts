@@ -1,6 +1,6 @@
 /** Finds an `unchecked` that turns off more or less than it seems to, and a `rerun` that saves nothing. It only warns. */
 import { posix } from "node:path";
-import { isAgentqError } from "../../errors.ts";
+import { orElse } from "../../errors.ts";
 import { formatOf } from "../../git/objects/object-format.ts";
 import { isFileMode } from "../../git/objects/tree.ts";
 import { shownPath } from "../../git/paths/path-quote.ts";
@@ -100,14 +100,10 @@ function aboutReruns(objects: ObjectReader, tree: Oid, config: BranchConfig): st
   const { at } = treePaths(objects);
   function mayMention(path: string): boolean {
     const { mode, oid } = at(tree, byteString(posix.normalize(path)));
-    try {
-      return isFileMode(mode) &&
-        new TextDecoder().decode(objects.read(oid).data).includes(VARIABLE);
-    } catch (error) {
-      // A partial clone may lack the file.
-      if (isAgentqError(error, "object-missing")) return true;
-      throw error;
-    }
+    const mentions = (): boolean =>
+      new TextDecoder().decode(objects.read(oid).data).includes(VARIABLE);
+    // A partial clone may lack the file.
+    return isFileMode(mode) && orElse(true, mentions, "object-missing");
   }
   return rerunsOf(config).filter((rerun) => {
     if (rerun.includes(VARIABLE)) return false;

@@ -14,6 +14,7 @@ import type { KeepRule } from "../../../git/checkout/clean.ts";
 import type { Oid } from "../../../git/types.ts";
 import { takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
+import { quietly } from "./quietly.ts";
 
 const NAME = "agentq-git";
 
@@ -73,16 +74,11 @@ function copyIndex(gitDir: string): void {
 
 /** Undoes {@link attachCheckRepository}, ignoring errors. The next checkout repairs whatever is left. */
 export function detachCheckRepository(path: string, gitDir: string): void {
-  try {
+  // The check may have made the file read-only, or the disk may be full.
+  quietly(() => {
     if (attachedTo(path) === gitDir) fs.writeFileSync(join(path, ".git"), pointerTo(gitDir));
-  } catch {
-    // The check made the file read-only, or the disk is full.
-  }
-  try {
-    removeTree(join(gitDir, NAME));
-  } catch {
-    // The next run reports this.
-  }
+  });
+  quietly(() => removeTree(join(gitDir, NAME)));
 }
 
 /**

@@ -4,10 +4,11 @@
  */
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { namesIn } from "../../../git/files.ts";
 import { readMark } from "../../../git/worktree/worktree-admin.ts";
 import { hash } from "../../../platform/hash.ts";
 import { quietly } from "./quietly.ts";
-import { namesIn, removeNamed, SPARE } from "./unused-checkouts.ts";
+import { removeNamed, SPARE } from "./unused-checkouts.ts";
 
 /** Up to 0.16, every project had this name. */
 const COMMON = "verify";

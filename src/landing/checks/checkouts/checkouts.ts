@@ -17,13 +17,15 @@
  */
 import fs from "node:fs";
 import { basename, dirname, isAbsolute, join } from "node:path";
+import { namesIn, realPathOrNull } from "../../../git/files.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { nodeOs } from "../../../platform/builtins.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { hash } from "../../../platform/hash.ts";
 import { isNoexec } from "../../../platform/fs/probe.ts";
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
-import { namesIn, recordOwner, sweepCheckouts, sweepPools } from "./unused-checkouts.ts";
+import { quietly } from "./quietly.ts";
+import { recordOwner, sweepCheckouts, sweepPools } from "./unused-checkouts.ts";
 
 export { removeCheckout } from "./unused-checkouts.ts";
 
@@ -198,19 +200,13 @@ export function isWritable(directory: string): boolean {
 
 /** The path or its nearest existing ancestor. A dangling link counts, because nothing can be created in its place. */
 export function nearest(path: string): string {
-  try {
-    fs.lstatSync(path);
-    return path;
-  } catch {
-    return path === dirname(path) ? path : nearest(dirname(path));
-  }
+  return quietly(() => fs.lstatSync(path)) || path === dirname(path)
+    ? path
+    : nearest(dirname(path));
 }
 
 /** Also resolves a path that does not exist yet. */
 export function realPath(path: string): string {
-  try {
-    return fs.realpathSync(path);
-  } catch {
-    return path === dirname(path) ? path : join(realPath(dirname(path)), basename(path));
-  }
+  return realPathOrNull(path) ??
+    (path === dirname(path) ? path : join(realPath(dirname(path)), basename(path)));
 }

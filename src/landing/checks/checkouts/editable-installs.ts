@@ -3,10 +3,11 @@ import fs from "node:fs";
 import { basename, delimiter, dirname, isAbsolute, join } from "node:path";
 import { fileURLToPath } from "node:url";
 import * as z from "zod/mini";
+import { attempt } from "../../../errors.ts";
 import type { Env } from "../../../git/config/config-sources.ts";
+import { namesIn, readText } from "../../../git/files.ts";
 import { realPath } from "./checkouts.ts";
 import { quietly } from "./quietly.ts";
-import { namesIn } from "./unused-checkouts.ts";
 
 /** The files in `site-packages` that point to a project's sources. */
 const EDITABLE = /\.(pth|egg-link)$|editable.*\.py$|^_[^_].*_impl.*\.py$/;
@@ -43,8 +44,7 @@ export function editableTargets(env: Env, inactive: string[]): { site: string; p
 /** The folders that a path stands for. In its strict mode, setuptools installs a tree of links to their files. */
 export function foldersBehind(path: string): string[] {
   if (!basename(path).startsWith("__editable__.")) return [path];
-  let files: string[] = [];
-  quietly(() => files = fs.readdirSync(path, { recursive: true, encoding: "utf8" }));
+  const files = attempt(() => fs.readdirSync(path, { recursive: true, encoding: "utf8" })) ?? [];
   const folders = files.flatMap((file) => {
     const target = realPath(join(path, file));
     return target.endsWith(`/${file}`) ? target.slice(0, -file.length - 1) : [];
@@ -88,12 +88,8 @@ function pythonPrefixes({ PATH = "", HOME = "", VIRTUAL_ENV, CONDA_PREFIX }: Env
 }
 
 function readSmallFile(path: string): string {
-  let text = "";
-  quietly(() => {
-    const stat = fs.statSync(path);
-    if (stat.isFile() && stat.size <= MAX_EDITABLE_BYTES) text = fs.readFileSync(path, "utf8");
-  });
-  return text;
+  const stat = attempt(() => fs.statSync(path));
+  return stat?.isFile() && stat.size <= MAX_EDITABLE_BYTES ? readText(path) ?? "" : "";
 }
 
 /** These are no part of a package, even if they lie in its folder. */
@@ -109,8 +105,7 @@ export function ignoredInPackages(
   isIgnored: (path: string, isDirectory: boolean) => boolean,
   isPackage: boolean = fs.existsSync(join(folder, "__init__.py")),
 ): string[] {
-  let entries: fs.Dirent[] = [];
-  quietly(() => entries = fs.readdirSync(folder, { withFileTypes: true }));
+  const entries = attempt(() => fs.readdirSync(folder, { withFileTypes: true })) ?? [];
   const isTop = entries.some(({ name }) => name === ".git");
   return entries.filter(({ name }) => !FOREIGN.test(name)).flatMap((entry) => {
     const [{ name }, path] = [entry, join(folder, entry.name)];

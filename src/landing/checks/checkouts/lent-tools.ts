@@ -1,8 +1,8 @@
 /** Lends the ignored tools that belong to a tracked folder of a search path, without the clone's sources beside them. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { namesIn } from "../../../git/files.ts";
 import { realPath } from "./checkouts.ts";
-import { namesIn } from "./unused-checkouts.ts";
 
 /** A path in a clone of the project. */
 export interface Found {

@@ -1,6 +1,7 @@
 /** Gives checks the ignored files of the lander's clone that `localFiles` names, such as `.env`. */
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
+import { attempt } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
@@ -10,6 +11,7 @@ import { decodeSavedText } from "../../../platform/text.ts";
 import { secretsIn } from "../../../secrets/known-secrets.ts";
 import { branchConfigAt, readBranchConfig } from "../../settings/branch-config.ts";
 import { ignoredPaths } from "./ignored-paths.ts";
+import { quietly } from "./quietly.ts";
 
 export interface LocalFile {
   /** From the top of the checkout. */
@@ -70,13 +72,9 @@ export function findLocalFiles(
 }
 
 function isSmallFile(path: string): boolean {
-  try {
-    fs.accessSync(path, fs.constants.R_OK);
-    const stat = fs.statSync(path);
-    return stat.isFile() && stat.size <= MAX_BYTES;
-  } catch {
-    return false;
-  }
+  const stat = attempt(() => fs.statSync(path));
+  return stat?.isFile() === true && stat.size <= MAX_BYTES &&
+    quietly(() => fs.accessSync(path, fs.constants.R_OK));
 }
 
 /** Whether each folder on the way is real or missing. A committed link could lead anywhere. */
@@ -116,10 +114,9 @@ export function copyLocalFiles(checkout: string, files: readonly LocalFile[] = [
 /** The next run in the checkout may be another clone's. It never throws. */
 export function removeLocalFiles(checkout: string, files: readonly LocalFile[] = []): void {
   for (const { path } of files) {
-    try {
-      if (hasPlainFolders(checkout, path)) fs.rmSync(join(checkout, path), { recursive: true });
-    } catch {
-      // It is gone, or the next checkout removes it as an untracked file.
-    }
+    // If this fails, it is gone, or the next checkout removes it as an untracked file.
+    quietly(() =>
+      hasPlainFolders(checkout, path) && fs.rmSync(join(checkout, path), { recursive: true })
+    );
   }
 }

@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import { delimiter, dirname, isAbsolute, join, relative } from "node:path";
 import type { Env } from "../../../git/config/config-sources.ts";
+import { namesIn } from "../../../git/files.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";
 import { isLockFile } from "../../../merge/gate/exemptions.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
@@ -16,7 +17,6 @@ import { type Found, ignoredEntries } from "./lent-tools.ts";
 import { HOOK_VARIABLE, type Source, writeHook } from "./python-hook.ts";
 import { quietly } from "./quietly.ts";
 import { addressOf } from "./shared-pool.ts";
-import { namesIn } from "./unused-checkouts.ts";
 
 const SEARCH_PATHS = [
   ...["PATH", "PYTHONPATH", "MYPYPATH", "NODE_PATH", "RUBYLIB", "PERL5LIB", "CLASSPATH", "CPATH"],

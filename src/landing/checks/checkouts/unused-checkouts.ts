@@ -5,6 +5,7 @@
 import fs from "node:fs";
 import { basename, join } from "node:path";
 import { attempt } from "../../../errors.ts";
+import { namesIn } from "../../../git/files.ts";
 import { ownerLiveness, readLock } from "../../../git/transport/file/ref-lock.ts";
 import { emptyWorktree } from "../../../git/worktree/worktree-empty.ts";
 import { takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
@@ -179,6 +180,3 @@ function timeSince(paths: readonly string[], now: number = Date.now()): number {
   return now -
     Math.max(...paths.map((path) => attempt(() => fs.lstatSync(path).mtimeMs) ?? 0));
 }
-
-export const namesIn = (directory: string): string[] =>
-  attempt(() => fs.readdirSync(directory)) ?? [];

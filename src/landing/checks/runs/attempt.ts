@@ -8,6 +8,7 @@
 import fs from "node:fs";
 import { basename, join } from "node:path";
 import * as z from "zod/mini";
+import { namesIn } from "../../../git/files.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { IS_MACOS } from "../../../platform/libc.ts";
 import { isProcessAlive, processIdentity } from "../../../platform/process/host.ts";
@@ -20,7 +21,7 @@ import {
 import { parseInstall } from "../../settings/install.ts";
 import { quietly } from "../checkouts/quietly.ts";
 import type { Job } from "./job.ts";
-import { namesIn, readJson } from "./state-files.ts";
+import { readJson } from "./state-files.ts";
 import type { Step } from "./step.ts";
 import { FOLDER_NAME, makeFolder, removeFolder, sandboxPrelude } from "./temporary-folder.ts";
 

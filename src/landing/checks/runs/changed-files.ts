@@ -1,11 +1,12 @@
 /** Finds the tracked files that a run changed. Its checks then saw other content than the commit has. */
 import { join } from "node:path";
+import { attempt } from "../../../errors.ts";
 import { readSparseIndex } from "../../../git/index/index-file.ts";
 import { scanIndex } from "../../../git/index/index-scan.ts";
 import { conversionFor } from "../../../git/paths/eol.ts";
 import { shownPath } from "../../../git/paths/path-quote.ts";
 import { openRepository } from "../../../git/repository/repository.ts";
-import { compareFile, type FileState } from "../../../git/worktree/file-compare.ts";
+import { compareFile } from "../../../git/worktree/file-compare.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import {
   leafFiles,
@@ -16,7 +17,6 @@ import { pathText } from "../../../merge/state.ts";
 import { CONFIG_FILE, type Regenerate } from "../../settings/branch-config.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import type { FilledCheckout } from "./checkout-state.ts";
-import { quietly } from "../checkouts/quietly.ts";
 
 const MAX_NAMED = 8;
 
@@ -46,8 +46,7 @@ export function compareTracked(
     const comparison = { files, objects, attributes, timestamp, settings };
     return (touched ?? entries).filter((entry) => !entry.skipWorktree && selects(entry.path))
       .flatMap((entry): FileChange[] => {
-        let state = "unreadable" as FileState["state"] | "unreadable";
-        quietly(() => state = compareFile(comparison, entry).state);
+        const state = attempt(() => compareFile(comparison, entry).state) ?? "unreadable";
         if (state === "same") return [];
         return [{
           path: entry.path,
@@ -62,8 +61,7 @@ export function compareTracked(
 
 /** Files with a filter do not count, because `git lfs pull` replaces them. Nor do unreadable ones. */
 export function changedFiles(checkout: FilledCheckout): string[] {
-  let changes: FileChange[] = [];
-  quietly(() => changes = compareTracked(checkout));
+  const changes = attempt(() => compareTracked(checkout)) ?? [];
   return changes.filter(({ how, hasFilter }) => !hasFilter && how !== "unreadable")
     .map(({ path }) => path);
 }

@@ -6,8 +6,11 @@ import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
+import { attempt } from "../../../errors.ts";
+import { readAt, withFile } from "../../../git/files.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import { randomBytes } from "../../../platform/hash.ts";
+import { quietly } from "../checkouts/quietly.ts";
 import { readJson } from "./state-files.ts";
 
 const MIB = 1024 * 1024;
@@ -61,18 +64,9 @@ export function readRunLog(stateDirectory: string, id: string): Uint8Array | nul
 
 /** Up to `limit` bytes that a log has after `offset`. Empty if it cannot be read. */
 export function readLogFrom(path: string, offset: number, limit = MIB): Uint8Array {
-  let fd: number | undefined;
-  try {
-    const length = Math.min(limit, fs.statSync(path).size - offset);
-    if (length <= 0) return new Uint8Array();
-    const bytes = Buffer.alloc(length);
-    fd = fs.openSync(path, "r");
-    return bytes.subarray(0, fs.readSync(fd, bytes, 0, length, offset));
-  } catch {
-    return new Uint8Array();
-  } finally {
-    if (fd !== undefined) fs.closeSync(fd);
-  }
+  const length = Math.min(limit, (attempt(() => fs.statSync(path).size) ?? 0) - offset);
+  if (length <= 0) return new Uint8Array();
+  return attempt(() => withFile(path, "r", (fd) => readAt(fd, offset, length))) ?? new Uint8Array();
 }
 
 export interface LogWriter {
@@ -88,13 +82,9 @@ export function openLog(path: string, redact: (text: string) => string): LogWrit
   let omitted = 0;
   let tailBytes = 0;
   const tail: string[] = [];
-  const append = (text: string) => {
-    try {
-      fs.writeFileSync(fd ??= fs.openSync(path, "a", 0o600), text);
-    } catch {
-      // The disk is full, or the state directory was removed.
-    }
-  };
+  // The disk may be full, or the state directory may have been removed.
+  const append = (text: string): void =>
+    void quietly(() => fs.writeFileSync(fd ??= fs.openSync(path, "a", 0o600), text));
   append("");
   return {
     write(text) {

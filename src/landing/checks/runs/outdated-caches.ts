@@ -8,6 +8,7 @@ import fs from "node:fs";
 import { basename, join } from "node:path";
 import { parse } from "smol-toml";
 import * as z from "zod/mini";
+import { namesIn } from "../../../git/files.ts";
 import { formatOf } from "../../../git/objects/object-format.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
@@ -19,7 +20,7 @@ import { differences } from "../checkouts/traits.ts";
 import { type FilledCheckout, trackedIn } from "./checkout-state.ts";
 import { madeBy, readReceipt, receiptPath } from "./setup-receipt.ts";
 import { isWithin } from "./spare.ts";
-import { namesIn, readJson } from "./state-files.ts";
+import { readJson } from "./state-files.ts";
 import type { Check } from "./types.ts";
 
 /** These folders depend only on the manifests of their own language. Any other cache depends on all. */

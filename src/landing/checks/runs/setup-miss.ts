@@ -1,5 +1,6 @@
 /** Explains why a run installs although an installation exists. It only reads, and decides nothing about the run. */
 import { dirname, join } from "node:path";
+import { namesIn } from "../../../git/files.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { cacheRule } from "../../settings/cache.ts";
 import { FIRST_CHECKOUT } from "../checkouts/checkout-name.ts";
@@ -15,7 +16,6 @@ import {
   PLACE_TRAIT,
   type WantedSetup,
 } from "./setup-receipt.ts";
-import { namesIn } from "./state-files.ts";
 
 /** What the next run in a checkout will do. `miss` is null if no installation is known. */
 export type Forecast =

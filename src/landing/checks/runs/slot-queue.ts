@@ -10,9 +10,11 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
+import { attempt } from "../../../errors.ts";
+import { namesIn } from "../../../git/files.ts";
 import { hash, randomBytes } from "../../../platform/hash.ts";
 import { quietly } from "../checkouts/quietly.ts";
-import { namesIn, readJson } from "./state-files.ts";
+import { readJson } from "./state-files.ts";
 
 /** By the age of its file: when a waiter touches it, stops holding others up, and loses its place. */
 const AGE_MS = { renew: 1000, absent: 15_000, forgotten: 180_000 } as const;
@@ -87,7 +89,6 @@ export function openSlotQueue(state: string, party: string): SlotQueue {
 
 /** A time in the future counts as old, so that a clock that was set back blocks nobody. */
 function ageOf(path: string): number {
-  let modified = -Infinity;
-  quietly(() => modified = fs.statSync(path).mtimeMs);
+  const modified = attempt(() => fs.statSync(path).mtimeMs) ?? -Infinity;
   return Math.abs(Date.now() - modified);
 }

@@ -1,6 +1,7 @@
 /** The `TMPDIR` of an attempt. It lies in the machine's own, because a sandbox may allow no other. */
 import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
+import { attempt } from "../../../errors.ts";
 import { nodeOs } from "../../../platform/builtins.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { mountPoints } from "../../../platform/fs/mount.ts";
@@ -46,12 +47,8 @@ function openToOthers(folder: string): void {
 }
 
 function isOwnFolder(folder: string): boolean {
-  let isOwn = false;
-  quietly(() => {
-    const stat = fs.lstatSync(folder);
-    isOwn = stat.isDirectory() && stat.uid === process.geteuid?.();
-  });
-  return isOwn;
+  const stat = attempt(() => fs.lstatSync(folder));
+  return stat?.isDirectory() === true && stat.uid === process.geteuid?.();
 }
 
 /** A service that runs on the machine may listen at the top of its folder. */

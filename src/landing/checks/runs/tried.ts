@@ -1,6 +1,8 @@
 /** Remembers for an hour what passed in `agentq try`, with one file in `<state>/runs/tried` for each candidate and base. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../../errors.ts";
+import { readText } from "../../../git/files.ts";
 import { hash } from "../../../platform/hash.ts";
 import { quietly } from "../checkouts/quietly.ts";
 import type { Job } from "./job.ts";
@@ -38,11 +40,7 @@ function digestOfVariables(): string {
 
 /** A file such as `.env` may narrow a check too. */
 export function digestOfLocalFiles({ localFiles = [] }: Job): string {
-  const contents = localFiles.map(({ path, source }) => {
-    let content: string | null = null;
-    quietly(() => content = fs.readFileSync(source, "latin1"));
-    return [path, content];
-  });
+  const contents = localFiles.map(({ path, source }) => [path, readText(source, "latin1")]);
   return hash("sha256", JSON.stringify(contents));
 }
 
@@ -73,9 +71,7 @@ export function triedPasses(state: string, scope: string): TriedPasses {
   const isRecent = (path: string) => Math.abs(Date.now() - fs.statSync(path).mtimeMs) < VALID_MS;
   function read(request: Tried): Stored | undefined {
     const path = pathOf(request);
-    let stored: Stored | undefined;
-    quietly(() => stored = isRecent(path) ? JSON.parse(fs.readFileSync(path, "utf8")) : undefined);
-    return stored;
+    return attempt(() => isRecent(path) ? JSON.parse(fs.readFileSync(path, "utf8")) : undefined);
   }
   return {
     add: (request, details) =>

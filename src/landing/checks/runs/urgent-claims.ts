@@ -4,6 +4,7 @@
  */
 import fs from "node:fs";
 import { join } from "node:path";
+import { namesIn } from "../../../git/files.ts";
 import { randomBytes } from "../../../platform/hash.ts";
 import { quietly } from "../checkouts/quietly.ts";
 
@@ -27,11 +28,8 @@ export function urgentClaims(state: string): UrgentClaims {
     return Math.abs(Date.now() - modified) < VALID_MS;
   }
 
-  function others(): string[] {
-    let names: string[] = [];
-    quietly(() => names = fs.readdirSync(directory));
-    return names.map((name) => join(directory, name)).filter((path) => path !== own);
-  }
+  const others = (): string[] =>
+    namesIn(directory).map((name) => join(directory, name)).filter((path) => path !== own);
 
   return {
     claim() {

@@ -19,6 +19,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
+import { quietly } from "../../checks/checkouts/quietly.ts";
 import { stateOf } from "../outbox/state.ts";
 import { hashObject } from "../../../git/objects/oid.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";
@@ -69,7 +70,7 @@ export function createPushTurn(
   /** Returns true if this process has the turn. */
   async function offerAndWait(lock: () => boolean | null): Promise<boolean> {
     const [offer, taken] = [OFFER, ACCEPTED].map((state) => pathOf(record.submission, state));
-    if (!succeeds(() => writeFileSync(offer!, ""))) return false;
+    if (!quietly(() => writeFileSync(offer!, ""))) return false;
     turn.needsSnapshot = true;
     const end = clock.monotonic() + MAX_WAIT_MS;
     try {
@@ -79,8 +80,8 @@ export function createPushTurn(
       }
       return false;
     } finally {
-      if (!succeeds(() => unlinkSync(offer!))) {
-        turn.carried = succeeds(() => unlinkSync(taken!)) ? "in doubt" : "perhaps";
+      if (!quietly(() => unlinkSync(offer!))) {
+        turn.carried = quietly(() => unlinkSync(taken!)) ? "in doubt" : "perhaps";
       }
     }
   }
@@ -92,15 +93,15 @@ export function createPushTurn(
     for (const name of names) {
       const other = records.find(({ submission }) => name.startsWith(`${submission}.`));
       const path = join(directory, name);
-      if (other === undefined) succeeds(() => unlinkSync(path));
+      if (other === undefined) quietly(() => unlinkSync(path));
       else if (name.endsWith(OFFER) && accepted.length < MAX_OTHERS && mayCarry(other)) {
-        if (!succeeds(() => renameSync(path, pathOf(other.submission, ACCEPTED)))) continue;
+        if (!quietly(() => renameSync(path, pathOf(other.submission, ACCEPTED)))) continue;
         accepted.push({ record: other, clone: null });
         turn.needsSnapshot = true;
       }
     }
     accepted.sort((a, b) => a.record.submittedAt - b.record.submittedAt);
-    for (const one of accepted) succeeds(() => one.clone = openRepository(one.record.repository));
+    for (const one of accepted) quietly(() => one.clone = openRepository(one.record.repository));
   }
 
   const mayCarry = (other: SubmissionRecord): boolean =>
@@ -110,7 +111,7 @@ export function createPushTurn(
     needsSnapshot: false,
     carried: "no",
     async wait() {
-      succeeds(() => {
+      quietly(() => {
         makeBelow(stateDirectory, directory, 0o700);
         fd = openSync(directory, "r");
       });
@@ -128,7 +129,7 @@ export function createPushTurn(
       ),
     end(isInDoubt) {
       for (const { record, clone } of accepted.splice(0)) {
-        if (!isInDoubt) succeeds(() => unlinkSync(pathOf(record.submission, ACCEPTED)));
+        if (!isInDoubt) quietly(() => unlinkSync(pathOf(record.submission, ACCEPTED)));
         clone?.close();
       }
       if (fd !== undefined) closeSync(fd);
@@ -136,13 +137,4 @@ export function createPushTurn(
     },
   };
   return turn;
-}
-
-function succeeds(work: () => unknown): boolean {
-  try {
-    work();
-    return true;
-  } catch {
-    return false;
-  }
 }

@@ -1,5 +1,5 @@
 /** Finds the files that only a clone which is behind the branch would add. Paths are byte strings. */
-import { isAgentqError } from "../../../errors.ts";
+import { orElse } from "../../../errors.ts";
 import { mergeBases } from "../../../git/history/history.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
 import { ignoreLookup } from "../../../git/paths/ignore.ts";
@@ -17,18 +17,15 @@ export function newlyIgnored(
   tip: Oid,
   paths: readonly string[],
 ): string[] {
-  try {
+  // A shallow or partial clone may lack the rules.
+  return orElse([], () => {
     const ignored = paths.filter(ignoresAt(objects, tip));
     if (ignored.length === 0) return [];
     const known = [commit, ...mergeBases(objects, commit, tip)].map((one) =>
       ignoresAt(objects, one)
     );
     return ignored.filter((path) => !known.some((ignores) => ignores(path)));
-  } catch (error) {
-    // A shallow or partial clone may lack the rules.
-    if (isAgentqError(error, "object-missing")) return [];
-    throw error;
-  }
+  }, "object-missing");
 }
 
 function ignoresAt(objects: ObjectReader, commit: Oid): (path: string) => boolean {

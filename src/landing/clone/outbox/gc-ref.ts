@@ -7,16 +7,10 @@
  * name is unique and its value never changes, so it is written without git's lock files, which a crash would leave
  * behind.
  */
-import {
-  closeSync,
-  constants,
-  existsSync,
-  fsyncSync,
-  openSync,
-  renameSync,
-  writeFileSync,
-} from "node:fs";
+import { constants, existsSync, fsyncSync, renameSync, writeFileSync } from "node:fs";
 import { dirname } from "node:path";
+import { attempt } from "../../../errors.ts";
+import { withFile } from "../../../git/files.ts";
 import { withPackedRefs } from "../../../git/refs/packed-refs.ts";
 import { checkRefName } from "../../../git/refs/ref-name.ts";
 import { refStorageAt } from "../../../git/refs/ref-storage.ts";
@@ -49,12 +43,9 @@ export function releaseCommit(
   caller: Caller,
 ): void {
   for (const find of [() => repository, caller.clone]) {
-    try {
-      const clone = find?.();
-      if (clone) removeRef(clone, submission);
-    } catch {
-      // The clone is gone or can't be written. A ref that stays costs only disk space.
-    }
+    // The clone may be gone or read-only. A ref that stays costs only disk space.
+    const clone = attempt(() => find?.());
+    if (clone) attempt(() => removeRef(clone, submission));
   }
 }
 
@@ -71,13 +62,10 @@ function makeRef(clone: string, { submission, candidate }: SubmissionRecord): vo
     return updateRef(openRepository(clone), { ref, new: candidate });
   }
   // Do not truncate the file: another process may be writing the same bytes and renaming it.
-  const fd = openSync(temp, constants.O_WRONLY | constants.O_CREAT, 0o666);
-  try {
+  withFile(temp, constants.O_WRONLY | constants.O_CREAT, (fd) => {
     writeFileSync(fd, `${candidate}\n`);
     fsyncSync(fd);
-  } finally {
-    closeSync(fd);
-  }
+  });
   makeBelow(`${clone}/refs`, dirname(path));
   try {
     renameSync(temp, path);

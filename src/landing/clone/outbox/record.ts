@@ -1,6 +1,7 @@
 /** The format of an outbox record, and of the claim that says which process holds it. */
 import * as z from "zod/mini";
 import { Buffer } from "node:buffer";
+import { attempt } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import {
   isProcessAlive,
@@ -132,12 +133,7 @@ export const submissionIn = (name: string): string => name.slice(name.indexOf(".
 /** The record in a message, with the ticket from its claim. Null if it is damaged or from a newer agentq. */
 export function recordOf(claim: Claim): SubmissionRecord | null {
   if (claim.unreadable) return null;
-  let record: unknown;
-  try {
-    record = claim.json();
-  } catch {
-    return null;
-  }
+  const record: unknown = attempt(() => claim.json());
   return isRecord(claim.receipt.id, record) ? { ...record, ticket: ticketIn(claim.owner) } : null;
 }
 

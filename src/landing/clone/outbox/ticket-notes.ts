@@ -3,8 +3,10 @@
  * failure loses the note, the ticket is found by searching the queue for the submission's id. A file
  * `<submission>.told` marks a submitter that has its ticket number and does not wait for the result.
  */
-import { closeSync, constants, openSync, readdirSync, unlinkSync } from "node:fs";
+import { closeSync, constants, openSync } from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../../errors.ts";
+import { discard, namesIn } from "../../../git/files.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import { makeBelow } from "../../../platform/fs/make-below.ts";
 
@@ -32,13 +34,7 @@ export const ticketNotesDirectory = (stateDirectory: string) => join(stateDirect
 
 export function ticketNotes(stateDirectory: string): TicketNotes {
   const directory = ticketNotesDirectory(stateDirectory);
-  const files = (): string[] => {
-    try {
-      return readdirSync(directory);
-    } catch {
-      return [];
-    }
-  };
+  const files = (): string[] => namesIn(directory);
   const reportedNames = () =>
     files().flatMap((file) => file.endsWith(REPORTED) ? [file.slice(0, -REPORTED.length)] : []);
   const notes = (): { file: string; name: string; ticket: number }[] => {
@@ -57,13 +53,7 @@ export function ticketNotes(stateDirectory: string): TicketNotes {
       closeSync(openSync(path, MAKE, 0o600));
     }
   };
-  const remove = (file: string): void => {
-    try {
-      unlinkSync(join(directory, file));
-    } catch {
-      // Another process has removed it, or it cannot be removed. Both are harmless.
-    }
-  };
+  const remove = (file: string): void => discard(join(directory, file));
   return {
     read: () => new Map(notes().map(({ name, ticket }) => [name, ticket])),
     write(name, ticket) {
@@ -76,12 +66,9 @@ export function ticketNotes(stateDirectory: string): TicketNotes {
     },
     reported: () => new Set(reportedNames()),
     setReported(name, reported) {
-      try {
-        if (reported) make(join(directory, name + REPORTED));
-        else remove(name + REPORTED);
-      } catch {
-        // The only effect is that the record is kept longer.
-      }
+      // After a failure, the record is only kept longer.
+      if (reported) attempt(() => make(join(directory, name + REPORTED)));
+      else remove(name + REPORTED);
     },
     remove(names) {
       const noted = [

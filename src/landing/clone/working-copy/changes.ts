@@ -10,7 +10,7 @@
  *   a likely accident                        gets a warning, and may be left out (see accidents.ts)
  */
 import { spell } from "../../../advice/spell.ts";
-import { isAgentqError } from "../../../errors.ts";
+import { orElse } from "../../../errors.ts";
 import { newEntry } from "../../../git/checkout/checkout-plan.ts";
 import { UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
 import type { IndexFile } from "../../../git/index/index-file.ts";
@@ -60,14 +60,10 @@ export function collectChanges(
   const warnings: string[] = [];
   const trees = treePaths(objects);
   function entryIn(commit: Oid | null, path: string): Pick<TreeLeaf, "mode" | "oid"> | null {
-    try {
-      if (commit === null) return null;
-      const entry = trees.at(parseCommit(objects.read(commit).data, commit).tree, path);
-      return entry.mode === 0 ? null : entry;
-    } catch (error) {
-      if (isAgentqError(error, "object-missing")) return null;
-      throw error;
-    }
+    if (commit === null) return null;
+    const read = () => trees.at(parseCommit(objects.read(commit).data, commit).tree, path);
+    const entry = orElse(null, read, "object-missing");
+    return entry?.mode ? entry : null;
   }
   const holds = (commit: Oid | null, { path, oid }: TreeLeaf): boolean =>
     entryIn(commit, path)?.oid === oid;

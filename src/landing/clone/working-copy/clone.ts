@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { AgentqError } from "../../../errors.ts";
+import { AgentqError, attempt } from "../../../errors.ts";
 import { type GitConfig, openConfig } from "../../../git/config/config.ts";
 import { quoteConfig } from "../../../git/config/config-file.ts";
 import { enumerate } from "../../../git/history/enumerate.ts";
@@ -22,6 +22,7 @@ import type { Oid, Origin } from "../../../git/types.ts";
 import { isZeroOid, SHA1 } from "../../../git/objects/object-format.ts";
 import { absolutePath } from "../../../platform/fs/directory.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
+import { quietly } from "../../checks/checkouts/quietly.ts";
 import { buildInPlace, finishMove, UNFINISHED_CLONE } from "./destination.ts";
 import { defaultBranchOfClone } from "./first-branch.ts";
 import type { CloneDocument } from "./schemas.ts";
@@ -199,13 +200,7 @@ async function build(path: string, url: string, options: CloneOptions): Promise<
 /** Settings for a file system without executable bits, symbolic links or case, found by trying, as `git init` does. */
 function probeFileSystem(directory: string): string {
   const [file, link] = [join(directory, "probe"), join(directory, "link")];
-  const works = (test: () => unknown): boolean => {
-    try {
-      return test() !== false;
-    } catch {
-      return false;
-    }
-  };
+
   const keepsMode = (mode: number) => {
     fs.chmodSync(file, mode);
     return ((fs.statSync(file).mode ^ mode) & 0o100) === 0;
@@ -213,8 +208,8 @@ function probeFileSystem(directory: string): string {
   writingTo(file, () => fs.writeFileSync(file, ""));
   const settings = [
     "logallrefupdates = true",
-    ...works(() => keepsMode(0o755) && keepsMode(0o644)) ? [] : ["filemode = false"],
-    ...works(() => fs.symlinkSync("probe", link)) ? [] : ["symlinks = false"],
+    ...attempt(() => keepsMode(0o755) && keepsMode(0o644)) ? [] : ["filemode = false"],
+    ...quietly(() => fs.symlinkSync("probe", link)) ? [] : ["symlinks = false"],
     ...fs.existsSync(join(directory, "PROBE")) ? ["ignorecase = true"] : [],
     ...process.platform === "darwin" ? ["precomposeunicode = true"] : [],
   ];

@@ -6,6 +6,7 @@ import { type LostEdit, lostEdits } from "../../../merge/lost-edits.ts";
 import { mergeTexts } from "../../../merge/text/merge3.ts";
 import { looksBinary } from "../../../merge/tree/content.ts";
 import { groupBy } from "../../../platform/group-by.ts";
+import { quietly } from "../../checks/checkouts/quietly.ts";
 
 /** A version is undefined if that side lacks the file. */
 export interface GeneratedConflict {
@@ -95,11 +96,5 @@ export function editsLostBy(
 const contentOf = (objects: ObjectReader, entry: IndexEntry | undefined): Uint8Array =>
   entry === undefined ? EMPTY : objects.read(entry.oid).data;
 
-function isJson(data: Uint8Array): boolean {
-  try {
-    JSON.parse(new TextDecoder().decode(data));
-    return true;
-  } catch {
-    return false;
-  }
-}
+const isJson = (data: Uint8Array): boolean =>
+  quietly(() => JSON.parse(new TextDecoder().decode(data)));

@@ -1,5 +1,5 @@
 /** The author, committer and signature of a new commit, from git's variables and configuration. */
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { AgentqError, isAgentqError, orElse } from "../../../errors.ts";
 import type { GitConfig } from "../../../git/config/config.ts";
 import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
 import { formatIdentity, parseIdentity } from "../../../git/objects/identity.ts";
@@ -74,16 +74,11 @@ export const withoutDate = (line: string): string => line.slice(0, line.lastInde
 
 /** Who makes a decision: the clone's committer, or else the login name. Nothing verifies it. */
 export function nameOfUser(clone: Repository | null): string {
-  let name = process.env.USER || process.env.LOGNAME || "somebody";
-  try {
-    if (clone !== null) {
-      const identity = parseIdentity(identityLine(clone.config, "committer"));
-      name = `${identity.name} <${identity.email}>`;
-    }
-  } catch (error) {
-    if (!isAgentqError(error, "identity-unknown")) throw error;
-  }
-  return name.slice(0, 200);
+  const line = clone &&
+    orElse(null, () => identityLine(clone.config, "committer"), "identity-unknown");
+  const identity = line === null ? null : parseIdentity(line);
+  const login = process.env.USER || process.env.LOGNAME || "somebody";
+  return (identity ? `${identity.name} <${identity.email}>` : login).slice(0, 200);
 }
 
 /** Reads git's own format (`1700000000 +0100`), ISO 8601 and RFC 2822. Defaults to now. */

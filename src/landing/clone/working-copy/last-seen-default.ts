@@ -2,7 +2,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
-import { isAgentqError } from "../../../errors.ts";
+import { attempt, isAgentqError, orElse } from "../../../errors.ts";
 import { isRefName } from "../../../git/refs/ref-name.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -39,13 +39,8 @@ export const savedAnswersPath = ({ commonDir }: Repository): string =>
 function savedAnswers(clone: Repository): Map<string, SavedAnswer> {
   const path = savedAnswersPath(clone);
   if (!fs.existsSync(path)) return new Map();
-  try {
-    const entries = z.array(z.tuple([z.string(), answerSchema]));
-    return new Map(entries.safeParse(JSON.parse(fs.readFileSync(path, "utf8"))).data);
-  } catch (error) {
-    if (errnoOf(error) || error instanceof SyntaxError) return new Map();
-    throw error;
-  }
+  const entries = z.array(z.tuple([z.string(), answerSchema]));
+  return new Map(attempt(() => entries.parse(JSON.parse(fs.readFileSync(path, "utf8")))));
 }
 
 /** @param remote without credentials */
@@ -74,12 +69,9 @@ export function lastSeenHead({ refs }: Repository, remote: string): string | nul
 
 /** Undefined if the clone lacks the commit or its settings. */
 export function settingInClone(clone: Repository, commit: Oid | null): BranchSetting | undefined {
-  try {
-    return commit === null ? undefined : branchSettingAt(clone.objects, commit);
-  } catch (error) {
-    if (!isAgentqError(error)) throw error;
-    return undefined;
-  }
+  return commit === null
+    ? undefined
+    : orElse(undefined, () => branchSettingAt(clone.objects, commit));
 }
 
 /** The settings at a remote-tracking branch. Undefined if the clone has none. */

@@ -2,6 +2,7 @@
  * Keeps agentq's logs out of commits (see output-records.ts), and the file that this command is still writing to.
  */
 import fs, { type BigIntStats } from "node:fs";
+import { attempt } from "../../../errors.ts";
 import { newEntry } from "../../../git/checkout/checkout-plan.ts";
 import { UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
 import type { IndexEntry } from "../../../git/index/index-format.ts";
@@ -30,13 +31,9 @@ const inodeOf = ({ dev, ino }: BigIntStats): string => `${dev}:${ino}`;
 /** The inodes of stdout and stderr, if they are regular files. */
 function outputInodes(): string[] {
   return [1, 2].flatMap((descriptor) => {
-    try {
-      const stat = fs.fstatSync(descriptor, { bigint: true });
-      return stat.isFile() ? [inodeOf(stat)] : [];
-    } catch {
-      // The descriptor is closed.
-      return [];
-    }
+    // The descriptor may be closed.
+    const stat = attempt(() => fs.fstatSync(descriptor, { bigint: true }));
+    return stat?.isFile() ? [inodeOf(stat)] : [];
   });
 }
 

@@ -4,6 +4,7 @@
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
+import { readText } from "../../../../git/files.ts";
 import { makeBelow } from "../../../../platform/fs/make-below.ts";
 import { hash } from "../../../../platform/hash.ts";
 import { VERSION } from "../../../../platform/version.ts";
@@ -30,12 +31,8 @@ export function ledgerFile<T>(
   );
   return {
     read() {
-      try {
-        const [sum, text = ""] = fs.readFileSync(path, "utf8").split("\n");
-        return sum === checksum(text) ? JSON.parse(text) : null;
-      } catch {
-        return null;
-      }
+      const [sum, text = ""] = readText(path)?.split("\n") ?? [];
+      return sum === checksum(text) ? JSON.parse(text) : null;
     },
     write(value) {
       const text = JSON.stringify(value);

@@ -3,7 +3,7 @@
  * parent is the old HEAD, whose tree has the uncommitted changes, and whose message says where it belongs.
  */
 import * as z from "zod/mini";
-import { AgentqError } from "../../../../errors.ts";
+import { AgentqError, attempt } from "../../../../errors.ts";
 import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
@@ -44,13 +44,8 @@ export function listDrafts({ refs, objects, commonDir }: Repository): Draft[] {
   });
 }
 
-function parseRecord(text: string): DraftRecord | null {
-  try {
-    return recordSchema.parse(JSON.parse(text));
-  } catch {
-    return null;
-  }
-}
+const parseRecord = (text: string): DraftRecord | undefined =>
+  attempt(() => recordSchema.parse(JSON.parse(text)));
 
 function nextName({ refs }: Repository): string {
   const taken = refs.list(REFS).map(({ name }) => Number(name.slice(REFS.length + 1)) || 0);
