@@ -2,63 +2,40 @@
 import { DEFAULTS, type Flags } from "../../../advice/command.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { ReflogEntry } from "../../../git/refs/reflog.ts";
-import type { After, Approval, Follows, Ticket } from "../../queue/chain/message-schemas.ts";
+import type { After, Approval, Ticket } from "../../queue/chain/message-schemas.ts";
+
+/** The ticket's schema describes each of them. */
+type Terms = Readonly<NonNullable<Ticket["agentq"]>>;
 
 /** The options that have the same name in a request, a ticket and a document. */
-export interface TicketFlags {
-  /** The ticket goes ahead of ordinary ones. */
-  readonly urgent?: boolean | undefined;
-  /** The ticket may change the paths in `protect`. */
-  readonly allowProtected?: boolean | undefined;
-  /** The ticket may land commits that were removed from the branch, or copies of landed ones. */
-  readonly restore?: boolean | undefined;
-  /** The ticket lands as a merge, whatever `method` says. */
-  readonly merge?: boolean | undefined;
-  /** The ticket may squash or rebase the commits of another branch. */
-  readonly flatten?: boolean | undefined;
-  /** The number of the pull request whose head is the candidate. */
-  readonly pr?: number | undefined;
-  /** The job that the task belongs to. See submission/sharing/key.ts. */
-  readonly key?: string | undefined;
-}
+export type TicketFlags = Pick<
+  Terms,
+  "urgent" | "allowProtected" | "restore" | "merge" | "flatten" | "pr" | "key"
+>;
 
-export interface SubmitRequest extends TicketFlags {
+/** What the clone knows about the candidate, and about where it comes from. */
+type Source = Pick<
+  Terms,
+  "task" | "replaces" | "base" | "repeats" | "subject" | "author" | "worktree" | "body"
+>;
+
+/** What other clones need in order to report and finish the task. */
+type Sharing = Pick<
+  Terms,
+  "follows" | "shared" | "unattended" | "description" | "reverts" | "suspect"
+>;
+
+export interface SubmitRequest extends TicketFlags, Source, Sharing {
   readonly candidate: Oid;
   readonly verifyCmd: string | null;
   /** In seconds. It is rounded up when written, because other clients cannot read fractions. */
   readonly verifyTimeout: number;
   readonly title: string | null;
-  /** The body of a `-m` that found nothing to commit. */
-  readonly body?: string | undefined;
   readonly drops: readonly string[];
   /** Ids of the gate findings that the submitter accepts. */
   readonly accepts?: readonly string[];
-  /** The refused ticket whose candidate this one rewrites. */
-  readonly replaces?: {
-    readonly ticket: number;
-    readonly candidate: Oid;
-    readonly base?: Oid | undefined;
-  };
-  /** The newest ancestor of the candidate that the clone has seen on the branch. */
-  readonly base?: Oid;
-  /** The clone knows that the commits which look like copies of landed ones are new. */
-  readonly repeats?: boolean;
-  /** The candidate's subject line and author name, for listings. */
-  readonly subject?: string;
-  readonly author?: string;
-  /** The name of the linked worktree that it was submitted from. */
-  readonly worktree?: string;
   /** Commits of cancelled or refused tickets that this one lands on purpose. */
   readonly includes?: readonly Oid[] | undefined;
-  /** The id of the task. */
-  readonly task?: string | undefined;
-  /** These five are as in a ticket. See chain/message-schemas.ts. */
-  readonly follows?: Follows | undefined;
-  readonly shared?: boolean | undefined;
-  readonly unattended?: boolean | undefined;
-  readonly description?: string | undefined;
-  readonly reverts?: number | undefined;
-  readonly suspect?: Oid | undefined;
   /** The unlanded tickets below the candidate, whose commits it must not land. */
   readonly after?: readonly After[] | undefined;
   /** No ticket below this number has the key. It is not part of the ticket. */
@@ -106,12 +83,7 @@ export function flagsOf(
   };
 }
 
-type Sharing = Pick<
-  SubmitRequest,
-  "follows" | "shared" | "unattended" | "description" | "reverts" | "suspect"
->;
-
-/** What other clones need in order to report and finish the task. Fields that are not set are left out. */
+/** Fields that are not set are left out. */
 export const sharingOf = (
   { follows, shared, unattended, description, reverts, suspect }: Sharing,
 ): Sharing => ({
