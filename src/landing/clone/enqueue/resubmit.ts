@@ -4,7 +4,13 @@
  */
 import type { TicketEntry } from "../../queue/chain/chain.ts";
 import type { SubmissionRecord } from "../outbox/submissions.ts";
-import { flagsOf, type SubmitRequest, termsOf, type TicketFlags } from "../outbox/request.ts";
+import {
+  flagsOf,
+  requestOf,
+  type SubmitRequest,
+  termsOf,
+  type TicketFlags,
+} from "../outbox/request.ts";
 
 type Asked =
   & Pick<SubmitRequest, "verifyCmd" | "title" | "body" | "drops" | "accepts" | "includes">
@@ -28,50 +34,22 @@ export function ignoredOptions(
   { message }: TicketEntry,
   asked: Asked,
 ): string[] {
-  const { title = null, body, drops = [], accepts, includes } = message.agentq ?? {};
-  return ignoredOptionsOf(
-    message.ticket,
-    {
-      verifyCmd: message.verify_cmd ?? null,
-      title,
-      body,
-      drops,
-      accepts,
-      includes,
-      ...flagsOf(message.agentq),
-    },
-    asked,
-  );
+  return ignoredOptionsOf(message.ticket, requestOf(message), asked);
 }
 
 /** The same warning, from a local record of the ticket. */
-export function ignoredOptionsOf(
-  ticket: number,
-  its: Asked,
-  {
-    verifyCmd,
-    title,
-    body,
-    drops,
-    accepts = [],
-    includes = [],
-    urgent,
-    allowProtected,
-    restore,
-    merge,
-    pr,
-  }: Asked,
-): string[] {
+export function ignoredOptionsOf(ticket: number, its: Asked, asked: Asked): string[] {
+  const { verifyCmd, title, body, drops, accepts = [], includes = [], pr } = asked;
   const other = [
     ...(verifyCmd !== null && verifyCmd !== its.verifyCmd ? ["--verify-cmd"] : []),
     ...(title !== null && title !== its.title ? ["--title"] : []),
     ...(drops.some((path) => !its.drops.includes(path)) ? ["--drop"] : []),
     ...(accepts.some((id) => !its.accepts?.includes(id)) ? ["--accept"] : []),
     ...(includes.some((oid) => !its.includes?.includes(oid)) ? ["--include"] : []),
-    ...(urgent && !its.urgent ? ["--urgent"] : []),
-    ...(allowProtected && !its.allowProtected ? ["--allow-protected"] : []),
-    ...(restore && !its.restore ? ["--restore"] : []),
-    ...(merge && !its.merge ? ["--merge"] : []),
+    ...(asked.urgent && !its.urgent ? ["--urgent"] : []),
+    ...(asked.allowProtected && !its.allowProtected ? ["--allow-protected"] : []),
+    ...(asked.restore && !its.restore ? ["--restore"] : []),
+    ...(asked.merge && !its.merge ? ["--merge"] : []),
     ...(pr !== undefined && pr !== its.pr ? ["--pr"] : []),
   ];
   const lacking = `ticket ${ticket} was submitted without this`;
