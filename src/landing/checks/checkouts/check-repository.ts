@@ -12,6 +12,7 @@ import fs from "node:fs";
 import { dirname, join } from "node:path";
 import type { KeepRule } from "../../../git/checkout/clean.ts";
 import type { Oid } from "../../../git/types.ts";
+import { copyIndex } from "../../../git/worktree/worktree-index.ts";
 import { takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { quietly } from "./quietly.ts";
@@ -59,18 +60,13 @@ export function attachCheckRepository(path: string, gitDir: string, wanted: Chec
       fs.mkdirSync(dirname(join(own, name)), { recursive: true });
       fs.writeFileSync(join(own, name), content);
     }
-    copyIndex(gitDir);
+    copyIndexOf(gitDir);
     fs.writeFileSync(join(path, ".git"), pointerTo(own));
   });
 }
 
-function copyIndex(gitDir: string): void {
-  const [from, to] = [join(gitDir, "index"), join(gitDir, NAME, "index")];
-  fs.copyFileSync(from, to);
-  // Git trusts the stat data of files that are older than the index, so the copy must not look newer.
-  const written = Math.floor(fs.statSync(from).mtimeMs) / 1000;
-  fs.utimesSync(to, written, written);
-}
+const copyIndexOf = (gitDir: string): void =>
+  copyIndex(join(gitDir, "index"), fileOfCheck(gitDir, "index"));
 
 /** Undoes {@link attachCheckRepository}, ignoring errors. The next checkout repairs whatever is left. */
 export function detachCheckRepository(path: string, gitDir: string): void {
@@ -113,7 +109,7 @@ export async function resetCheckout(
       fs.rmSync(join(gitDir, NAME, name), { force: true });
     }
     fs.writeFileSync(join(gitDir, NAME, "HEAD"), `${commit}\n`);
-    copyIndex(gitDir);
+    copyIndexOf(gitDir);
     const repository = openRepository(path);
     await checkoutTree(repository, tree, { signal, distrust: true, forCaches: true, keeps })
       .finally(repository.close);
