@@ -64,6 +64,15 @@ export function parentOf(path: string): string {
   return path.slice(0, Math.max(path.lastIndexOf("/"), 0));
 }
 
+/** The paths of the entries, and of all folders above them but the top. */
+export function withFolders(entries: readonly { readonly path: string }[]): Set<string> {
+  const paths = new Set<string>();
+  for (const { path } of entries) {
+    for (let up = path; up !== "" && !paths.has(up); up = parentOf(up)) paths.add(up);
+  }
+  return paths;
+}
+
 export function openWorkTree(root: string): WorkTree {
   // True for a real directory, and false for a missing path or any other type.
   const directories = new Map<string, boolean>([["", true]]);

@@ -3,19 +3,14 @@ import { dirname, join } from "node:path";
 import { readSparseIndex } from "../../../git/index/index-file.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { repositoryIgnores, workTreeFiles } from "../../../git/worktree/work-tree-settings.ts";
+import { withFolders } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 
 export type IsIgnored = (path: string, isDirectory?: boolean) => boolean;
 
 /** The files of the index, and the folders above them, as byte strings. */
 export function trackedPaths({ gitDir, objects }: Repository): Set<string> {
-  const tracked = new Set<string>();
-  for (const entry of readSparseIndex(join(gitDir, "index"), objects.format).entries) {
-    for (let path = entry.path; path !== "." && !tracked.has(path); path = dirname(path)) {
-      tracked.add(path);
-    }
-  }
-  return tracked;
+  return withFolders(readSparseIndex(join(gitDir, "index"), objects.format).entries);
 }
 
 /** Tells whether a path would be left out of a commit. */

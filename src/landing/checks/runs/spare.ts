@@ -17,7 +17,7 @@ import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import * as z from "zod/mini";
 import type { KeepRule } from "../../../git/checkout/clean.ts";
-import { openWorkTree, parentOf } from "../../../git/worktree/work-tree.ts";
+import { openWorkTree, parentOf, withFolders } from "../../../git/worktree/work-tree.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
 import { cacheRule } from "../../settings/cache.ts";
 import type { LocalFile } from "../checkouts/local-files.ts";
@@ -80,20 +80,12 @@ export async function copyAside(place: Place, { setup, cache }: Check): Promise<
 function partsOf(place: Place, paths: readonly string[]): string[] {
   if (paths.length === 0) return [];
   const files = openWorkTree(place.path);
-  const foreign = new Set([...trackedIn(place), ...place.localFiles ?? []].map(({ path }) => path));
-  const mixed = new Set<string>();
-  for (const path of foreign) {
-    for (
-      let folder = parentOf(path);
-      folder !== "" && !mixed.has(folder);
-      folder = parentOf(folder)
-    ) {
-      mixed.add(folder);
-    }
-  }
+  const entries = [...trackedIn(place), ...place.localFiles ?? []];
+  const foreign = new Set(entries.map(({ path }) => path));
+  const known = withFolders(entries);
   function split(path: string): string[] {
     if (foreign.has(path) || files.glance(path) === null) return [];
-    if (!mixed.has(path)) return [path];
+    if (!known.has(path)) return [path];
     return files.list(path).flatMap(({ name }) => split(`${path}/${name}`));
   }
   return paths.flatMap(split);

@@ -6,7 +6,7 @@ import { UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
 import { compareEntries, type IndexEntry } from "../../../git/index/index-format.ts";
 import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
 import { quotePath } from "../../../git/paths/path-quote.ts";
-import { parentOf } from "../../../git/worktree/work-tree.ts";
+import { parentOf, withFolders } from "../../../git/worktree/work-tree.ts";
 import { withoutLinks } from "../../../platform/fs/directory.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 
@@ -40,13 +40,11 @@ export function refuseUnknownPaths(
   named: readonly string[],
   lists: readonly (readonly TreeLeaf[])[],
 ): void {
-  const unknown = new Set(named.filter((path) => path !== ""));
-  for (const { path } of unknown.size === 0 ? [] : lists.flat()) {
-    for (let up = path; up !== ""; up = parentOf(up)) unknown.delete(up);
-  }
-  for (const path of unknown) {
-    throw new AgentqError("path-not-found", `${quotePath(path)} does not exist or is ignored.`);
-  }
+  if (named.length === 0) return;
+  const known = withFolders(lists.flat());
+  const unknown = named.find((path) => path !== "" && !known.has(path));
+  if (unknown === undefined) return;
+  throw new AgentqError("path-not-found", `${quotePath(unknown)} does not exist or is ignored.`);
 }
 
 /** `selected`'s entries for the selected paths and `others`' for the rest, unless a selected one has taken their place. */
@@ -56,11 +54,8 @@ export function combine(
   selects: (path: string) => boolean,
 ): IndexEntry[] {
   const taken = selected.filter(({ path }) => selects(path));
-  const directories = new Set<string>();
-  for (const { path } of taken) {
-    for (let up = parentOf(path); up !== ""; up = parentOf(up)) directories.add(up);
-  }
-  const kept = others.filter(({ path }) => !selects(path) && !directories.has(path))
+  const occupied = withFolders(taken);
+  const kept = others.filter(({ path }) => !selects(path) && !occupied.has(path))
     .map((leaf) => "stat" in leaf ? leaf : newEntry(leaf, UNKNOWN_STAT));
   return [...kept, ...taken].sort(compareEntries);
 }
