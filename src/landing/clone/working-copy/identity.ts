@@ -3,9 +3,11 @@ import { AgentqError, isAgentqError, orElse } from "../../../errors.ts";
 import type { GitConfig } from "../../../git/config/config.ts";
 import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
 import { formatIdentity, parseIdentity } from "../../../git/objects/identity.ts";
+import { storeTree } from "../../../git/objects/tree-store.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { formatOf } from "../../../git/objects/object-format.ts";
+import type { Overlay } from "../../../merge/overlay.ts";
 
 type Role = "author" | "committer";
 
@@ -67,6 +69,21 @@ export async function signIfConfigured(
       headers: [...commit.headers, { name: formatOf(commit.tree).signatureHeader, value }],
     }),
   );
+}
+
+/** Stores a commit whose tree may exist only in `scratch`, and signs it as configured. @throws `signing-failed` */
+export function storeCommit(
+  repository: Repository,
+  scratch: Overlay,
+  commit: Parameters<typeof serializeCommit>[0],
+  signal?: AbortSignal,
+): Promise<Oid> {
+  const { objects } = repository;
+  const unsigned = objects.batch(() => {
+    storeTree(objects, scratch, commit.tree);
+    return objects.write("commit", serializeCommit(commit));
+  });
+  return signIfConfigured(repository, unsigned, signal);
 }
 
 /** The `Name <email>` part of an identity line, for the reflog. */

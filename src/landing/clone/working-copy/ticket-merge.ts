@@ -9,11 +9,11 @@ import { inTurns, type Steps } from "../../../merge/steps.ts";
 import type { MergeResult } from "../../../merge/types.ts";
 import type { TicketEntry } from "../../queue/chain/chain.ts";
 import { landingsOf } from "../../queue/chain/early.ts";
-import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
 import { findRewrites, withRewrites } from "../../integrate/provenance/landed.ts";
 import { createWorkingObjects, type WorkingObjects } from "../../queue/objects/working-objects.ts";
 import { holds } from "../tasks/holdings.ts";
+import type { QueueView } from "../tasks/ledger/read.ts";
 import { lastTicket, type Task } from "../tasks/task.ts";
 import { nameOfTicket } from "../../queue/chain/task-names.ts";
 
@@ -31,8 +31,6 @@ interface Sides {
   readonly base: Oid | null;
   readonly other: TicketEntry;
 }
-
-type QueueView = { readonly queue: Queue; readonly snapshot: Snapshot };
 
 /** The task's base, or null once the task has merged its parent's landing, which settles the parent's conflicts. */
 export function unsettledBase(clone: Repository, tasks: readonly Task[], task: Task): Oid | null {

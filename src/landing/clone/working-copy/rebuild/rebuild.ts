@@ -3,8 +3,7 @@
  * A ref keeps the old HEAD. After a conflict, HEAD stays where it is: see conflict.ts.
  */
 import type { CommitReader } from "../../../../git/history/history.ts";
-import { parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
-import { storeTree } from "../../../../git/objects/tree-store.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
 import { listPaths, shellPath } from "../../../../git/paths/path-quote.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
@@ -21,7 +20,7 @@ import { describeCommits, FOREIGN } from "../../../integrate/provenance/objectio
 import { type Replay, replay, type Step } from "../../../integrate/provenance/replay.ts";
 import type { Classified, Provenance } from "../../../integrate/provenance/survey.ts";
 import { applyMerge } from "../apply-merge.ts";
-import { identityLine, signIfConfigured } from "../identity.ts";
+import { identityLine, storeCommit } from "../identity.ts";
 import type { SyncDocument } from "../schemas.ts";
 import { leaveConflict } from "./conflict.ts";
 import type { WaitingStack } from "./waiting-stack.ts";
@@ -119,19 +118,14 @@ export async function commitSteps(
   let last = onto;
   for (const step of steps) {
     const newest = describedBy(objects, step).at(-1)!;
-    const content = serializeCommit({
+    last = await storeCommit(repository, objects, {
       tree: step.tree,
       parents: [last],
       author: authorOf(repository, objects, step),
       committer: summaryOf(objects, newest.oid).committer,
       headers: headersFor(step.tree, { sources: wholeSources(step) }),
       message: messageOf(objects, step),
-    });
-    const unsigned = repository.objects.batch(() => {
-      storeTree(repository.objects, objects, step.tree);
-      return repository.objects.write("commit", content);
-    });
-    last = await signIfConfigured(repository, unsigned, signal);
+    }, signal);
   }
   return last;
 }

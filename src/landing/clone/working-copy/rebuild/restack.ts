@@ -1,7 +1,5 @@
 /** Makes the commits that move a task, or its repair, to another place in a stack. No ref or file changes. */
 import { isAncestor, mergeBases } from "../../../../git/history/history.ts";
-import { serializeCommit } from "../../../../git/objects/commit.ts";
-import { storeTree } from "../../../../git/objects/tree-store.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { mergeCommits } from "../../../../merge/merge-commits.ts";
@@ -15,7 +13,7 @@ import type { Classified } from "../../../integrate/provenance/survey.ts";
 import { rewritesOf, taskHistory } from "../../tasks/change.ts";
 import { holds } from "../../tasks/holdings.ts";
 import type { Task } from "../../tasks/task.ts";
-import { signIfConfigured } from "../identity.ts";
+import { storeCommit } from "../identity.ts";
 import { commitSteps } from "./rebuild.ts";
 
 export interface Restacking {
@@ -142,11 +140,6 @@ export async function commitLike(
   model: Oid,
   fields: { readonly tree: Oid; readonly parents: Oid[]; readonly message: string },
 ): Promise<Oid> {
-  const { objects } = clone;
-  const { author, committer } = summaryOf(objects, model);
-  const unsigned = objects.batch(() => {
-    storeTree(objects, scratch, fields.tree);
-    return objects.write("commit", serializeCommit({ ...fields, author, committer }));
-  });
-  return await signIfConfigured(clone, unsigned, signal);
+  const { author, committer } = summaryOf(clone.objects, model);
+  return await storeCommit(clone, scratch, { ...fields, author, committer }, signal);
 }
