@@ -10,6 +10,7 @@ import { historyOf } from "../lander/train/past-results.ts";
 import { sketchTrain } from "../lander/train/sketch.ts";
 import { decidingRuns, findingsAt, type Train } from "../lander/train/train.ts";
 import { whyUnfit } from "../lander/train/unfit.ts";
+import type { TipConfig } from "./documents/status.ts";
 import type { StatusDocument } from "./schemas.ts";
 
 /** How many tickets are read to find those that the runs cover. */
@@ -31,12 +32,9 @@ export interface KnownRuns {
 export async function reportTrain(
   queue: Queue,
   snapshot: Snapshot,
-  { control, known, retries, usesLengths = false }: {
-    control: Control;
-    known: KnownRuns;
-    retries: number;
-    usesLengths?: boolean;
-  },
+  control: Control,
+  known: KnownRuns,
+  { retries = 0, usesLengths = false }: Partial<TipConfig>,
   signal?: AbortSignal,
 ): Promise<TrainReport> {
   const facts = factsOf(known);

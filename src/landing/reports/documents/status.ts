@@ -55,9 +55,7 @@ export interface StatusOptions {
   readonly localFacts?: readonly Fact[];
   /** The runs in this state directory that have ended. */
   readonly endedRuns?: readonly Omit<RunInProgress, "expiresAt">[];
-  /** How many job slots are taken in this state directory, by any queue. */
-  readonly busySlots?: number;
-  /** Who has them. It makes `busySlots` unnecessary. */
+  /** Who has the job slots of this state directory, of any queue. */
   readonly jobSlots?: StatusDocument["jobSlots"];
   /** What `agentq.json` at the tip says. Null if it is not worth reading. */
   readonly config?: (snapshot: Snapshot, control: Control) => Promise<TipConfig | null>;
@@ -134,7 +132,8 @@ export async function statusOf(
   );
   const local = (options.localFacts ?? []).filter(({ subject }) => subject.last >= snapshot.next);
   const hasFailure = [...posted, ...local].some(({ verdict }) => verdict?.failed);
-  const { jobSlots, busySlots = jobSlots?.holders.length ?? 0 } = options;
+  const { jobSlots } = options;
+  const busySlots = jobSlots?.holders.length ?? 0;
   const needsConfig = !isTipValid || tickets.length > covered + (busySlots > 0 ? 0 : 1) ||
     hasFailure;
   const config = needsConfig ? await options.config?.(snapshot, control) : null;
@@ -142,12 +141,7 @@ export async function statusOf(
   const { train, unfit, finishedRuns } = posted.length + local.length + runs.length === 0
     ? { train: { places: [], facts: [] }, unfit: [], finishedRuns: [] }
     : await (await import("../train-report.ts"))
-      .reportTrain(queue, snapshot, {
-        control,
-        known,
-        retries: config?.retries ?? 0,
-        usesLengths: config?.usesLengths ?? false,
-      }, signal);
+      .reportTrain(queue, snapshot, control, known, config ?? {}, signal);
   const submitted = options.submissions.flatMap(({ ticket }) => ticket ?? []);
   const unconfirmedFailures = hasFailure
     ? await (await import("../unconfirmed.ts")).unconfirmedFailures(
@@ -335,24 +329,17 @@ async function submissionState(
   signal?: AbortSignal,
 ): Promise<StatusDocument["submissions"][number]> {
   const { submission, candidate } = record;
-  let { ticket } = record;
-  if (ticket === null) {
-    // Its process may have ended after the push and before it recorded the ticket.
-    const found = await sentTicket(queue, snapshot, record, signal);
-    ticket = found ? numberOf(found) : null;
-  }
-  if (ticket === null) {
-    return { submission, candidate, ticket, state: stateWithoutTicket(record) };
-  }
+  // Its process may have ended after the push and before it recorded the ticket.
+  const ticket = record.ticket ??
+    (await sentTicket(queue, snapshot, record, signal))?.message.ticket ?? null;
+  const known = { submission, candidate, ticket };
+  if (ticket === null) return { ...known, state: stateWithoutTicket(record) };
   if (await ticketOf(queue, snapshot.queue, record, ticket, signal) === null) {
-    return { submission, candidate, ticket, state: "lost" };
+    return { ...known, state: "lost" };
   }
   const result = await findResult(queue, snapshot, ticket, signal);
-  if (result === null) {
-    const state = control.cancelled.includes(ticket) ? "cancelled" as const : "queued" as const;
-    return { submission, candidate, ticket, state };
-  }
-  return { submission, candidate, ticket, state: endOf(result.message) };
+  if (result !== null) return { ...known, state: endOf(result.message) };
+  return { ...known, state: control.cancelled.includes(ticket) ? "cancelled" : "queued" };
 }
 
 function endOf({ landed, reason }: Result): "landed" | "cancelled" | "refused" {
