@@ -1,4 +1,4 @@
-/** The verdict of a run, as the state directory keeps it. */
+/** The outcome of a run, as the state directory keeps it. */
 import * as z from "zod/mini";
 
 const flag = z.optional(z.boolean());
@@ -7,7 +7,7 @@ const texts = z.array(z.string());
 
 export const startsSchema = z.record(z.string(), z.number());
 
-export const verdictSchema = z.object({
+const verdictSchema = z.object({
   kind: z.literal("verdict"),
   endedAt: z.number(),
   checkStarts: z.optional(startsSchema),
@@ -42,4 +42,22 @@ export const verdictSchema = z.object({
   reused: flag,
 });
 
+export const outcomeSchema = z.union([
+  verdictSchema,
+  z.object({ kind: z.literal("interrupted"), why: z.string() }),
+  z.object({ kind: z.literal("left"), why: z.string() }),
+  z.object({
+    kind: z.literal("error"),
+    error: z.object({
+      /** Null for an error that is not an `AgentqError`. */
+      code: z.nullable(z.string()),
+      message: z.string(),
+      hint: z.optional(z.string()),
+      retryable: z.optional(z.boolean()),
+      details: z.optional(z.record(z.string(), z.unknown())),
+    }),
+  }),
+]);
+
 export type StoredVerdict = Readonly<z.infer<typeof verdictSchema>>;
+export type StoredOutcome = z.infer<typeof outcomeSchema>;
