@@ -3,26 +3,17 @@
  * run. That is a fact about the machine and says nothing about a ticket.
  */
 import { Buffer } from "node:buffer";
-import { accessSync, constants, statSync } from "node:fs";
 import { delimiter, isAbsolute, join } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { isProgram } from "../../git/config/installed-git.ts";
 import { runCommand } from "../../platform/process/process.ts";
 
 /** True when a program of this name can be run: from PATH, or by its absolute path. */
 export function isInstalled(program: string): boolean {
-  if (isAbsolute(program)) return isExecutable(program);
+  if (isAbsolute(program)) return isProgram(program);
   return (process.env.PATH ?? "").split(delimiter).some((directory) =>
-    directory !== "" && isExecutable(join(directory, program))
+    directory !== "" && isProgram(join(directory, program))
   );
-}
-
-function isExecutable(path: string): boolean {
-  try {
-    accessSync(path, constants.X_OK);
-    return statSync(path).isFile();
-  } catch {
-    return false;
-  }
 }
 
 /**
