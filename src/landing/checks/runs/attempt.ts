@@ -12,6 +12,7 @@ import { namesIn } from "../../../git/files.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { IS_MACOS } from "../../../platform/libc.ts";
 import { isProcessAlive, processIdentity } from "../../../platform/process/host.ts";
+import { identitySchema } from "../../../platform/process/identity-schema.ts";
 import {
   isFlagged,
   listEnvironments,
@@ -25,17 +26,10 @@ import { readJson } from "./state-files.ts";
 import type { Step } from "./step.ts";
 import { FOLDER_NAME, makeFolder, removeFolder, sandboxPrelude } from "./temporary-folder.ts";
 
-const known = z.nullable(z.string());
 const recordSchema = z.object({
   folder: z.string().check(z.refine((path) => FOLDER_NAME.test(basename(path)))),
   checkout: z.string(),
-  owner: z.object({
-    pid: z.number(),
-    startTime: known,
-    pidNamespace: known,
-    bootId: known,
-    host: z.string(),
-  }),
+  owner: identitySchema,
   /** The sessions of the processes without an environment that were there before it. */
   spared: z.array(z.number()),
   startedAt: z.number(),

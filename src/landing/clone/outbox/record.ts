@@ -8,6 +8,7 @@ import {
   type ProcessIdentity,
   processIdentity,
 } from "../../../platform/process/host.ts";
+import { identitySchema } from "../../../platform/process/identity-schema.ts";
 import type { Claim, Json } from "../../../store/types.ts";
 import { afterSchema, count, followsSchema, oid } from "../../queue/chain/message-schemas.ts";
 import { MAX_COMMAND_BYTES, MAX_LIST_BYTES, MAX_TITLE_BYTES } from "../../queue/chain/messages.ts";
@@ -147,14 +148,6 @@ export function ticketIn(note: Json | null): number | null {
 export function owner(now = Date.now(), life?: string): Record<string, Json> {
   return { ...processIdentity(), at: now, ...(life && { life }) };
 }
-
-const identitySchema = z.object({
-  pid: z.number(),
-  startTime: z.nullable(text),
-  pidNamespace: z.nullable(text),
-  bootId: z.nullable(text),
-  host: text,
-});
 
 function identityIn(note: Json | null): ProcessIdentity | null {
   return identitySchema.safeParse(note).success ? note as unknown as ProcessIdentity : null;

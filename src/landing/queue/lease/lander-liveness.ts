@@ -18,6 +18,7 @@ import { attempt } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import { randomBytes } from "../../../platform/hash.ts";
 import { isProcessAlive, type Liveness, processIdentity } from "../../../platform/process/host.ts";
+import { identitySchema } from "../../../platform/process/identity-schema.ts";
 import { type KernelTime, kernelTime } from "../../../platform/process/kernel-time.ts";
 import {
   askLife,
@@ -61,13 +62,7 @@ const NOTE_MS = 200;
 
 const noteSchema = z.object({
   mark: z.nullable(z.string().check(z.regex(LIFE_MARK))),
-  process: z.object({
-    pid: z.int(),
-    startTime: z.nullable(z.string()),
-    pidNamespace: z.nullable(z.string()),
-    bootId: z.nullable(z.string()),
-    host: z.string(),
-  }),
+  process: identitySchema,
   isLeft: z.optional(z.boolean()),
 });
 const seenSchema = z.object({ head: oid, kernel: z.string(), since: count });
