@@ -8,8 +8,8 @@ import { quotePath } from "../../../git/paths/path-quote.ts";
 import { unsafePath } from "../../../git/paths/path-safety.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";
 import type { TreeEntry } from "../../../git/objects/tree.ts";
+import { userWorktrees } from "../../../git/repository/user-worktrees.ts";
 import type { Oid } from "../../../git/types.ts";
-import { readMark } from "../../../git/worktree/worktree-admin.ts";
 
 /**
  * Checks the commit against the submodule's remote-tracking branches, as git does. A submodule passes if it is not
@@ -29,12 +29,10 @@ export function assertSubmodulePushed(clone: Repository, { path, mode, oid }: Tr
 }
 
 /** All work trees of the clone. Each has its own submodules, and an outbox record does not say which it came from. */
-function workTrees({ workTree, commonDir }: Repository): string[] {
-  const admin = join(commonDir, "worktrees");
-  const linked = (fs.existsSync(admin) ? fs.readdirSync(admin) : [])
-    // Skip agentq's check worktrees. Nobody commits there, and their submodules may lack repositories.
-    .filter((id) => readMark(join(admin, id)) === null)
-    .map((id) => join(admin, id, "gitdir")).filter((file) => fs.existsSync(file))
+function workTrees(clone: Repository): string[] {
+  const { workTree, commonDir } = clone;
+  const linked = userWorktrees(clone).filter((gitDir) => gitDir !== commonDir)
+    .map((gitDir) => join(gitDir, "gitdir"))
     .map((file) => resolve(dirname(file), fs.readFileSync(file, "utf8").trim(), ".."));
   const main = commonDir.endsWith("/.git") ? dirname(commonDir) : null;
   return [...new Set([workTree, main, ...linked])].filter((root) => root !== null);

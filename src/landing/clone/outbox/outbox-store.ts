@@ -45,12 +45,8 @@ export function onStore(store: Store, stateDirectory: string, caller: Caller): O
         if (holder === call) return claim;
         if (delivering.has(holder)) return null;
       } else if (!isFree(claim.owner) && !hasEnded(stateDirectory, claim.owner)) return null;
-      try {
-        // If several processes try to release it, one succeeds and the others' receipts become stale.
-        await store.release([claim.receipt]);
-      } catch (error) {
-        if (!isAgentqError(error, "stale-generation")) throw error;
-      }
+      // If several processes try to release it, one succeeds and the others' receipts become stale.
+      await unlessStale(store.release([claim.receipt]));
     }
     return null;
   }

@@ -6,8 +6,10 @@ import {
   type LeaveOptions,
   type UnfinishedMerge,
 } from "../../../git/merge-state/in-progress.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
 import { pathText } from "../../../merge/state.ts";
 
 const refusals = (): Record<string, readonly [code: ErrorCode, hint: string]> => ({
@@ -48,4 +50,17 @@ export async function applyMerge(
     hint,
     details: { paths: outcome.paths.map(pathText) },
   });
+}
+
+/** Moves HEAD and the files to `commit`. Edits to other files stay. Returns warnings. @throws `work-tree-dirty` */
+export function moveHead(
+  repository: Repository,
+  from: Oid | null,
+  commit: Oid,
+  message = `reset: moving to ${commit}`,
+): Promise<string[]> {
+  const { tree } = parseCommit(repository.objects.read(commit).data, commit);
+  const advance = { commit, message };
+  const move = { ours: from, theirs: commit, tree, stages: [] };
+  return applyMerge(repository, move, { message: "", advance });
 }

@@ -3,7 +3,6 @@
  * A ref keeps the old HEAD. After a conflict, HEAD stays where it is: see conflict.ts.
  */
 import type { CommitReader } from "../../../../git/history/history.ts";
-import { parseCommit } from "../../../../git/objects/commit.ts";
 import { listPaths, shellPath } from "../../../../git/paths/path-quote.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import { readReflog } from "../../../../git/refs/reflog.ts";
@@ -19,7 +18,7 @@ import { droppedPaths } from "../../../integrate/provenance/later-versions.ts";
 import { describeCommits, FOREIGN } from "../../../integrate/provenance/objection.ts";
 import { type Replay, replay, type Step } from "../../../integrate/provenance/replay.ts";
 import type { Classified, Provenance } from "../../../integrate/provenance/survey.ts";
-import { applyMerge } from "../apply-merge.ts";
+import { moveHead } from "../apply-merge.ts";
 import { identityLine, storeCommit } from "../identity.ts";
 import type { SyncDocument } from "../schemas.ts";
 import { leaveConflict } from "./conflict.ts";
@@ -172,17 +171,4 @@ export function headBeforeRebuild(repository: Repository, merging: Oid): Oid | n
   const [last] = readReflog(repository);
   const isRebuild = repository.head().oid === merging && last?.message.startsWith(REFLOG_PREFIX);
   return isRebuild ? last!.old : null;
-}
-
-/** Moves HEAD and the files to `commit`. Edits to other files stay. Returns warnings. @throws `work-tree-dirty` */
-export function moveHead(
-  repository: Repository,
-  from: Oid,
-  commit: Oid,
-  message = `reset: moving to ${commit}`,
-): Promise<string[]> {
-  const { tree } = parseCommit(repository.objects.read(commit).data, commit);
-  const advance = { commit, message };
-  const move = { ours: from, theirs: commit, tree, stages: [] };
-  return applyMerge(repository, move, { message: "", advance });
 }
