@@ -1,7 +1,8 @@
 /** Reads the current state of a clone's tasks without recording anything. */
+import type { QueueView } from "../../clone/tasks/ledger/read.ts";
 import { WITHDRAWAL } from "../../queue/chain/decisions.ts";
 import { REASONS } from "../../queue/chain/reasons.ts";
-import { openQueue, type Queue, type Snapshot } from "../../queue/chain/snapshot.ts";
+import { openQueue } from "../../queue/chain/snapshot.ts";
 import { taskQueueOf } from "../../clone/tasks/events.ts";
 import { shownNumber } from "../../clone/tasks/naming.ts";
 import { mayChange, refreshTasks } from "../../clone/tasks/refresh.ts";
@@ -17,22 +18,17 @@ import {
 } from "../../clone/tasks/task.ts";
 import type { TaskSummary } from "./schemas.ts";
 
-export interface OpenQueue {
-  readonly queue: Queue;
-  readonly snapshot: Snapshot;
-}
-
 /** The queues of one origin and namespace. Each is read once. */
 export interface Queues {
-  readonly first: OpenQueue;
+  readonly first: QueueView;
   /** Null stands for the default branch. */
-  of(branch: string | null): Promise<OpenQueue>;
+  of(branch: string | null): Promise<QueueView>;
   has(task: Task): boolean;
 }
 
-export function queuesBeside(first: OpenQueue, signal: AbortSignal): Queues {
+export function queuesBeside(first: QueueView, signal: AbortSignal): Queues {
   const { origin, names: { namespace, branchName }, isDefault } = first.queue;
-  const opened = new Map<string | null, OpenQueue>([[branchName, first]]);
+  const opened = new Map<string | null, QueueView>([[branchName, first]]);
   if (isDefault) opened.set(null, first);
   return {
     first,

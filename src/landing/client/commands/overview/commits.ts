@@ -3,9 +3,9 @@ import type { Oid } from "../../../../git/types.ts";
 import { mergeCommits } from "../../../../merge/merge-commits.ts";
 import { treePaths } from "../../../../merge/tree-paths.ts";
 import { commitInfo } from "../../../../git/history/history.ts";
+import type { QueueView } from "../../../clone/tasks/ledger/read.ts";
 import { mergeOptionsAt, parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { newCommits } from "../../../integrate/provenance/landed.ts";
-import type { OpenQueue } from "../../../reports/worktrees/tasks.ts";
 import type { WorkingObjects } from "../../../queue/objects/working-objects.ts";
 import { forkOf } from "../commits/unlanded.ts";
 
@@ -20,7 +20,7 @@ export interface Unlanded {
 /** What `head` has that the queue's branch lacks. */
 export async function findUnlanded(
   objects: WorkingObjects,
-  opened: OpenQueue,
+  opened: QueueView,
   head: Oid,
   signal: AbortSignal,
 ): Promise<Unlanded> {
