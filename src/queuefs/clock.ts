@@ -6,8 +6,9 @@
  * on another machine.
  */
 import { Buffer } from "node:buffer";
-import { openSync, readFileSync, readSync } from "node:fs";
+import { openSync, readSync } from "node:fs";
 import { uptime } from "node:os";
+import { readSystemFile } from "../platform/fs/system-file.ts";
 import { processIdentity } from "../platform/process/host.ts";
 
 export interface LeaseTime {
@@ -71,20 +72,12 @@ export function bootShift(offsets: string): number {
   return shift === null ? 0 : Number(shift[1]) * 1000 + Number(shift[2]) / 1e6;
 }
 
-function readShift(): number {
-  try {
-    return bootShift(readFileSync("/proc/self/timens_offsets", "latin1"));
-  } catch {
-    return 0; // A kernel without time namespaces.
-  }
-}
-
 /** Reads /proc/uptime, which includes suspend and has 10 ms resolution. The fallback may have only whole seconds. */
 function readUptime(): number {
   try {
     if (uptimeFile === undefined) {
       uptimeFile = openSync("/proc/uptime", "r");
-      shiftedMs = readShift();
+      shiftedMs = bootShift(readSystemFile("/proc/self/timens_offsets"));
     }
     if (uptimeFile !== null) {
       const length = readSync(uptimeFile, uptimeText, 0, uptimeText.length, 0);

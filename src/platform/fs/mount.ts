@@ -1,6 +1,7 @@
 /** Inspects this process's mounts. Another container may see different files at the same path. */
-import { readFileSync, statSync } from "node:fs";
+import { statSync } from "node:fs";
 import { hash } from "../hash.ts";
+import { readSystemFile } from "./system-file.ts";
 
 /**
  * Returns a hash that identifies the mount that contains `path`, which need not exist. It covers the mount's root,
@@ -8,12 +9,7 @@ import { hash } from "../hash.ts";
  * root mounts, but a shared volume has the same hash in all. Returns undefined if mountinfo is unavailable.
  */
 export function mountView(path: string): string | undefined {
-  let mounts: string;
-  try {
-    mounts = readFileSync("/proc/self/mountinfo", "utf8");
-  } catch {
-    return undefined;
-  }
+  const mounts = readSystemFile("/proc/self/mountinfo", "utf8");
   let found: { point: string; view: string } | null = null;
   for (const line of mounts.split("\n")) {
     const [mount, rest] = line.split(" - ");
@@ -32,16 +28,12 @@ export function mountView(path: string): string | undefined {
 
 /** Returns all mount points as byte strings, or none if mountinfo is unavailable. */
 export function mountPoints(): string[] {
-  try {
-    return readFileSync("/proc/self/mountinfo", "latin1").split("\n")
-      .map((line) => unescaped(line.split(" ")[4] ?? ""));
-  } catch {
-    return [];
-  }
+  return readSystemFile("/proc/self/mountinfo").split("\n").filter((line) => line !== "")
+    .map((line) => unescaped(line.split(" ")[4] ?? ""));
 }
 
 /** Decodes the octal escapes that mountinfo uses for whitespace and backslashes. */
-const unescaped = (text: string): string =>
+export const unescaped = (text: string): string =>
   text.replace(/\\([0-7]{3})/g, (_, octal: string) => String.fromCharCode(parseInt(octal, 8)));
 
 /** Identifies a directory by its device and inode. Returns undefined if it does not exist. */

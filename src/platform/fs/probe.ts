@@ -8,7 +8,6 @@ import {
   mkdirSync,
   mkdtempSync,
   openSync,
-  readFileSync,
   realpathSync,
   rmSync,
   statfsSync,
@@ -16,6 +15,8 @@ import {
 } from "node:fs";
 import { join } from "node:path";
 import { errnoOf } from "./durable.ts";
+import { unescaped } from "./mount.ts";
+import { readSystemFile } from "./system-file.ts";
 
 /** The result of one test. A failure includes the errno or a message. */
 export type Probe = { readonly able: true } | { readonly able: false; readonly why: string };
@@ -137,23 +138,14 @@ function mountAt(dir: string, mounts: string): { type: string; options: string }
   for (const line of mounts.split("\n")) {
     const [, rawPoint, type, options = ""] = line.split(" ");
     if (!rawPoint || !type) continue;
-    const point = rawPoint.replace(
-      /\\([0-7]{3})/g,
-      (_, octal) => String.fromCharCode(parseInt(octal, 8)),
-    );
+    const point = unescaped(rawPoint);
     const inside = point === "/" || dir === point || dir.startsWith(`${point}/`);
     if (inside && point.length >= best.point.length) best = { point, type, options };
   }
   return best;
 }
 
-function readMounts(): string {
-  try {
-    return readFileSync("/proc/self/mounts", "utf8");
-  } catch {
-    return "";
-  }
-}
+const readMounts = (): string => readSystemFile("/proc/self/mounts", "utf8");
 
 /** Describes the runtime for display, such as `bun 1.4.5, linux x64`. */
 export function runtimeName(): string {

@@ -4,8 +4,9 @@
  * two paths could become the same. The original bytes are available from the kernel.
  */
 import { Buffer, isUtf8 } from "node:buffer";
-import { readFileSync, readlinkSync } from "node:fs";
+import { readlinkSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
+import { readSystemFile } from "./system-file.ts";
 
 const REPLACED = "\ufffd";
 
@@ -39,17 +40,7 @@ function* given(): Generator<Buffer> {
     // Not Linux, or no /proc.
   }
   for (const file of ["/proc/self/cmdline", "/proc/self/environ"]) {
-    let all: Buffer;
-    try {
-      all = readFileSync(file);
-    } catch {
-      continue;
-    }
-    for (let from = 0; from < all.length;) {
-      const end = all.indexOf(0, from);
-      yield all.subarray(from, end < 0 ? all.length : end);
-      from = end < 0 ? all.length : end + 1;
-    }
+    for (const entry of readSystemFile(file).split("\0")) yield Buffer.from(entry, "latin1");
   }
 }
 

@@ -1,6 +1,6 @@
 /** Reads and validates the process's umask. */
-import { readFileSync } from "node:fs";
 import { AgentqError } from "../../errors.ts";
+import { readSystemFile } from "./system-file.ts";
 
 let known = false;
 
@@ -35,14 +35,10 @@ export const modeOfNew = (mode: number): number => mode & ~(withheld ??= current
 /** Returns null if the umask cannot be determined. */
 function currentUmask(): number | null {
   if (process.platform === "win32") return null;
-  try {
-    // Reading it with umask(2) changes it briefly, which would affect files that other threads create.
-    const status = readFileSync("/proc/self/status", "latin1");
-    const found = /^Umask:\s*([0-7]+)$/m.exec(status);
-    if (found !== null) return parseInt(found[1]!, 8);
-  } catch {
-    // This system has no /proc.
-  }
+  // Reading it with umask(2) changes it briefly, which would affect files that other threads create.
+  const status = readSystemFile("/proc/self/status");
+  const found = /^Umask:\s*([0-7]+)$/m.exec(status);
+  if (found !== null) return parseInt(found[1]!, 8);
   try {
     return process.umask();
   } catch {

@@ -5,10 +5,11 @@
  * The idle time in /proc/stat is current. The load average lags by a minute, and /proc/pressure/cpu stays low while
  * one program fills the CPUs exactly.
  */
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
+import { readSystemFile } from "../fs/system-file.ts";
 import { hash } from "../hash.ts";
 import { hostProbe } from "./host.ts";
-import { descendantsOf } from "./process-table.ts";
+import { descendantsOf, statFields } from "./process-table.ts";
 
 /** The time that this process's CPUs have spent since the boot, in clock ticks. */
 export interface CpuTimes {
@@ -22,14 +23,6 @@ const ROOM = { share: 1 / 4, cpus: 2 };
 
 /** Tests and benchmarks that imitate several hosts name another file. Each path stands for one kernel. */
 const statPath = (): string => process.env.AGENTQ_TEST_PROC_STAT ?? "/proc/stat";
-
-function readOrEmpty(path: string): string {
-  try {
-    return readFileSync(path, "latin1");
-  } catch {
-    return "";
-  }
-}
 
 /** The counters in one row of /proc/stat. The fields after the eighth repeat time that the first two include. */
 const ticksOf = (stat: string, row: string): number[] =>
@@ -62,7 +55,7 @@ export function parseCpuTimes(stat: string, status: string): CpuTimes | null {
 
 /** Null on macOS, Windows and Android, and in sandboxes that show only zeros. */
 export const readCpuTimes = (): CpuTimes | null =>
-  parseCpuTimes(readOrEmpty(statPath()), readOrEmpty("/proc/self/status"));
+  parseCpuTimes(readSystemFile(statPath()), readSystemFile("/proc/self/status"));
 
 /** Counters that stand still show nothing, so they do not count as full. */
 export function wereCpusFull(before: CpuTimes, after: CpuTimes): boolean {
@@ -75,12 +68,6 @@ export function wereCpusFull(before: CpuTimes, after: CpuTimes): boolean {
 export function kernelId(): string | undefined {
   const bootId = readCpuTimes() && hostProbe().bootId();
   return bootId ? hash("sha256", bootId + statPath()).slice(0, 16) : undefined;
-}
-
-/** The fields of a process's or a thread's `stat` file from the third on, which is its state. */
-function statFields(path: string): string[] {
-  const stat = readOrEmpty(path);
-  return stat.slice(stat.lastIndexOf(")") + 2).split(" ");
 }
 
 /** The CPU time of this process's descendants that have exited, in clock ticks. */

@@ -1,5 +1,5 @@
 /** SIGHUP handling: closing the terminal ends a run as SIGTERM does, and releases what the run holds. */
-import { readFileSync } from "node:fs";
+import { readSystemFile } from "../fs/system-file.ts";
 import { IS_MACOS } from "../libc.ts";
 import { isSignalIgnored } from "../macos.ts";
 
@@ -11,11 +11,7 @@ const SIGHUP = 1;
  */
 export function isHangupDeadly(): boolean {
   if (IS_MACOS) return isSignalIgnored(SIGHUP) === false;
-  try {
-    const ignored = /^SigIgn:\s*([0-9a-f]+)$/m.exec(readFileSync("/proc/self/status", "latin1"));
-    // Signal 1 is the lowest bit.
-    return ignored !== null && (parseInt(ignored[1]!.slice(-1), 16) & 1) === 0;
-  } catch {
-    return false;
-  }
+  const ignored = /^SigIgn:\s*([0-9a-f]+)$/m.exec(readSystemFile("/proc/self/status"));
+  // Signal 1 is the lowest bit.
+  return ignored !== null && (parseInt(ignored[1]!.slice(-1), 16) & 1) === 0;
 }

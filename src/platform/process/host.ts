@@ -10,9 +10,11 @@
  *   same pid namespace? ──no──▶ unknown  start time: equal ▶ alive · differs ▶ gone (pid reused)
  *                                                  · unreadable ▶ unknown
  */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
 import { hostname } from "node:os";
 import { nodeChildProcess } from "../builtins.ts";
+import { readSystemFile } from "../fs/system-file.ts";
+import { statFields } from "./process-table.ts";
 
 /** One process, identified well enough to be proven gone. Plain JSON. */
 export interface ProcessIdentity {
@@ -118,10 +120,7 @@ const procProbe: HostProbe = {
     if (!procIsOurs()) return null;
     // Read the task's file. User-mode emulators (qemu) fake a process's own /proc/PID/stat with a different start time
     // than other processes see, so a live owner would look like a reused pid.
-    const stat = readOrNull(`/proc/${pid}/task/${pid}/stat`);
-    if (stat === null) return null;
-    // The command name (field 2) is in parentheses and may itself hold spaces and parentheses.
-    const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+    const fields = statFields(`/proc/${pid}/task/${pid}/stat`);
     const [state, ticks] = [fields[0], fields[19]];
     if (ticks === undefined || !/^\d+$/.test(ticks)) return null;
     const ended = state === "Z" || state === "X";
@@ -196,11 +195,7 @@ const blindProbe: HostProbe = {
 };
 
 function readOrNull(path: string): string | null {
-  try {
-    return readFileSync(path, "utf8").trim() || null;
-  } catch {
-    return null;
-  }
+  return readSystemFile(path, "utf8").trim() || null;
 }
 
 function run(program: string, ...args: string[]): string | null {

@@ -1,5 +1,5 @@
 /** Sees which TCP ports begin to listen in this network namespace. It sees none without Linux's /proc. */
-import { readFileSync } from "node:fs";
+import { readSystemFile } from "../fs/system-file.ts";
 
 const TABLES = ["/proc/net/tcp", "/proc/net/tcp6"];
 /** A row has the local address and port, the remote ones, and the state. 0A is LISTEN. */
@@ -7,15 +7,8 @@ const LISTENER = /^ *\d+: [\dA-F]+:([\dA-F]{4}) \S+ 0A /gm;
 const LOOK_MS = 100;
 
 function listeningPorts(): number[] {
-  return TABLES.flatMap((path) => {
-    try {
-      const rows = readFileSync(path, "latin1").matchAll(LISTENER);
-      return Array.from(rows, ([, port]) => parseInt(port!, 16));
-    } catch {
-      // The system lacks /proc or IPv6.
-      return [];
-    }
-  });
+  const rows = TABLES.flatMap((path) => [...readSystemFile(path).matchAll(LISTENER)]);
+  return rows.map(([, port]) => parseInt(port!, 16));
 }
 
 /** @returns a function that ends the watch, and gives the ports that were opened during it */

@@ -1,5 +1,6 @@
 /** The processes that /proc lists. */
-import { readdirSync, readFileSync, readlinkSync } from "node:fs";
+import { readdirSync, readlinkSync } from "node:fs";
+import { readSystemFile } from "../fs/system-file.ts";
 
 export interface ListedProcess {
   readonly pid: number;
@@ -19,22 +20,23 @@ export function listProcesses(): ListedProcess[] {
   }
 }
 
+/** The fields of a process's or a thread's `stat` file from the third on, which is its state. None if it has exited. */
+export function statFields(path: string): string[] {
+  const stat = readSystemFile(path);
+  // The program's name is in parentheses, and may contain any character.
+  return stat === "" ? [] : stat.slice(stat.lastIndexOf(")") + 2).split(" ");
+}
+
 function listed(name: string): ListedProcess[] {
-  try {
-    const stat = readFileSync(`/proc/${name}/stat`, "latin1");
-    // Parse after the program's name, which may contain any character.
-    const [, state, parent, group, session] = stat.slice(stat.lastIndexOf(")")).split(" ");
-    return [{
-      pid: Number(name),
-      parent: Number(parent),
-      group: Number(group),
-      session: Number(session),
-      isZombie: state === "Z",
-    }];
-  } catch {
-    // The process has exited.
-    return [];
-  }
+  const [state, parent, group, session] = statFields(`/proc/${name}/stat`);
+  if (state === undefined) return [];
+  return [{
+    pid: Number(name),
+    parent: Number(parent),
+    group: Number(group),
+    session: Number(session),
+    isZombie: state === "Z",
+  }];
 }
 
 export function descendantsOf(pid: number): number[] {

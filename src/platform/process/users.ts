@@ -1,5 +1,5 @@
 /** Looks up users in /etc/passwd, which not every runtime reads. */
-import { readFileSync } from "node:fs";
+import { readSystemFile } from "../fs/system-file.ts";
 
 /** Returns the name of the user with this id, or null if there is none. */
 export function nameOfUser(uid: number): string | null {
@@ -13,13 +13,6 @@ export function homeOfUser(name: string): string | null {
 
 /** Each line is NAME:x:UID:GID:GECOS:HOME:SHELL. */
 function find(fits: (fields: readonly string[]) => boolean): readonly string[] | undefined {
-  try {
-    const lines = readFileSync("/etc/passwd", "utf8").split("\n");
-    return lines.map((line) => line.split(":")).find((fields) =>
-      fields.length >= 6 && fits(fields)
-    );
-  } catch {
-    // The file is missing or unreadable.
-    return undefined;
-  }
+  const lines = readSystemFile("/etc/passwd", "utf8").split("\n");
+  return lines.map((line) => line.split(":")).find((fields) => fields.length >= 6 && fits(fields));
 }
