@@ -17,6 +17,7 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { readPlainFile } from "../platform/fs/plain-file.ts";
 import { assertUsableUmask } from "../platform/fs/umask.ts";
+import { quietly } from "../platform/quietly.ts";
 import { addMetrics, emptyMetrics, type WorkerMetrics } from "./metrics.ts";
 import { parseOwner } from "./owner.ts";
 
@@ -62,11 +63,8 @@ export function openMetricsFile(directory: string, owner: string): MetricsFile {
       if (!name.endsWith(".json") || other.kind !== "worker" || other.liveness() !== "gone") {
         continue;
       }
-      try {
-        renameSync(join(directory, name), path);
-      } catch {
-        continue; // Another new worker was faster.
-      }
+      // Another new worker may be faster.
+      if (!quietly(() => renameSync(join(directory, name), path))) continue;
       base = readMetrics(path) ?? base;
       saved = emptyMetrics();
       break;
@@ -82,11 +80,7 @@ export function openMetricsFile(directory: string, owner: string): MetricsFile {
         if (saved !== null && !existsSync(path)) base = negative(saved);
         mkdirSync(directory, { recursive: true });
         const temporary = `${path}.tmp`;
-        try {
-          unlinkSync(temporary);
-        } catch {
-          // There is no leftover temporary file.
-        }
+        quietly(() => unlinkSync(temporary));
         // "wx" creates a new file, and never writes through anything that has appeared at this path.
         writeFileSync(temporary, JSON.stringify(addMetrics(base, metrics)), { flag: "wx" });
         renameSync(temporary, path);
@@ -100,11 +94,8 @@ export function openMetricsFile(directory: string, owner: string): MetricsFile {
 
 /** Deletes the counters of a removed queue. They are only telemetry, so failures are ignored. */
 export function removeMetrics(directory: string): void {
-  try {
-    rmSync(directory, { recursive: true, force: true });
-  } catch {
-    // A later queue with the same name will inherit the old counters.
-  }
+  // After a failure, a later queue with the same name inherits the old counters.
+  quietly(() => rmSync(directory, { recursive: true, force: true }));
 }
 
 function negative(metrics: WorkerMetrics): WorkerMetrics {

@@ -8,6 +8,7 @@
 import { statfsSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import { AgentqError } from "../../errors.ts";
+import { quietly } from "../quietly.ts";
 import { type FileSystem, nodeFiles } from "./files.ts";
 import { randomBytes } from "../hash.ts";
 
@@ -35,7 +36,7 @@ export function replaceFileDurable(
     fill(files, fd, content);
     files.rename("durable.rename", temp, path);
   } catch (error) {
-    if (created) discard(files, temp);
+    if (created) quietly(() => files.unlink("durable.discard", temp));
     throw ioError("replace", path, error);
   }
   syncDirectory(dirname(path), files);
@@ -57,14 +58,6 @@ function fill(files: FileSystem, fd: number, content: string | Uint8Array): void
     files.sync("durable.sync", fd);
   } finally {
     files.close(fd);
-  }
-}
-
-function discard(files: FileSystem, path: string): void {
-  try {
-    files.unlink("durable.discard", path);
-  } catch {
-    // The first error is the one to report.
   }
 }
 

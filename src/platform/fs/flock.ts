@@ -8,6 +8,7 @@
  */
 import fs, { constants } from "node:fs";
 import { type IntFunction, libcFunction } from "../libc.ts";
+import { quietly } from "../quietly.ts";
 
 /** A locked file. It stays locked until it is closed or the process ends. */
 export interface LockedFile {
@@ -36,7 +37,7 @@ export function createLocked(path: string): LockedFile | null {
   }
   if (flock(fd, LOCK_EX | LOCK_NB) !== 0) {
     fs.closeSync(fd);
-    unlinkQuietly(path);
+    quietly(() => fs.unlinkSync(path));
     return null;
   }
   return {
@@ -109,7 +110,7 @@ function createWithDeno(Deno: DenoLike, path: string): LockedFile | null {
     if (!file.tryLockSync(true)) throw new Error("locked by another");
   } catch {
     file.close();
-    unlinkQuietly(path);
+    quietly(() => fs.unlinkSync(path));
     return null;
   }
   return {
@@ -139,13 +140,5 @@ function isOfTheSystem(fd: number): boolean {
     return ours.dev === theirs.dev && ours.ino === theirs.ino;
   } catch {
     return false;
-  }
-}
-
-function unlinkQuietly(path: string): void {
-  try {
-    fs.unlinkSync(path);
-  } catch {
-    // A later cleanup removes it.
   }
 }

@@ -18,6 +18,7 @@
 import fs from "node:fs";
 import { randomBytes } from "../hash.ts";
 import { createLocked, type LockedFile, lockShared } from "../fs/flock.ts";
+import { quietly } from "../quietly.ts";
 import type { Liveness } from "./host.ts";
 import { kernelFileSystem } from "../fs/this-kernel.ts";
 
@@ -77,11 +78,8 @@ function lifeOf(path: string, mark: string, file: LockedFile): Life {
     noted,
     note(lines) {
       noted.push(...lines);
-      try {
-        file.append(lines.map((line) => `${line}\n`).join(""));
-      } catch {
-        // The disk is full. A leftover that is not noted is still found by the next process that it blocks.
-      }
+      // The disk may be full. A leftover that is not noted is still found by the next process that it blocks.
+      quietly(() => file.append(lines.map((line) => `${line}\n`).join("")));
     },
     end() {
       if (open) remove(path);
@@ -161,10 +159,5 @@ function isOfThisKernel(path: string): boolean {
   return kernelFileSystem(path) !== null;
 }
 
-function remove(path: string): void {
-  try {
-    fs.unlinkSync(path);
-  } catch {
-    // The file is already gone, or a later cleanup removes it.
-  }
-}
+/** A file that stays is removed by a later cleanup. */
+const remove = (path: string): void => void quietly(() => fs.unlinkSync(path));

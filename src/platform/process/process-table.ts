@@ -1,6 +1,7 @@
 /** The processes that /proc lists. */
 import { readdirSync, readlinkSync } from "node:fs";
 import { readSystemFile } from "../fs/system-file.ts";
+import { quietly } from "../quietly.ts";
 
 export interface ListedProcess {
   readonly pid: number;
@@ -52,11 +53,6 @@ export function descendantsOf(pid: number): number[] {
  * no process group of their own because they may need the terminal.
  */
 export function killDescendants(pid: number): void {
-  for (const one of descendantsOf(pid)) {
-    try {
-      process.kill(one, "SIGKILL");
-    } catch {
-      // Gone, or not ours to kill.
-    }
-  }
+  // A process may be gone, or not ours to kill.
+  for (const one of descendantsOf(pid)) quietly(() => process.kill(one, "SIGKILL"));
 }

@@ -12,6 +12,7 @@ import { readFileSync } from "node:fs";
 import type { Duplex } from "node:stream";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { abortReason, systemClock } from "../clock.ts";
+import { quietly } from "../quietly.ts";
 import { startAwakeTimer } from "./awake-timer.ts";
 import { listProcesses } from "./process-table.ts";
 import { shell } from "./shell.ts";
@@ -162,12 +163,9 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
       const groups = listed.filter(({ session }) => session === child.pid).map(({ group }) =>
         group || child.pid!
       );
+      // A group may be gone.
       for (const group of new Set([child.pid, ...groups])) {
-        try {
-          process.kill(-group, name);
-        } catch {
-          // The group is gone.
-        }
+        quietly(() => process.kill(-group, name));
       }
     };
     /** When the grace period ends; null until the group is asked to stop. */

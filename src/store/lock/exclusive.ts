@@ -22,6 +22,7 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { type FileStat, sameFile } from "../../platform/fs/files.ts";
 import { assertUsableUmask } from "../../platform/fs/umask.ts";
+import { quietly } from "../../platform/quietly.ts";
 import { lstatOrNull } from "../admit.ts";
 import { announcementPath, lockedToken } from "./announcements.ts";
 import { FILE_MODE } from "../layout.ts";
@@ -77,13 +78,13 @@ export function tryExclusive(platform: StorePlatform, path: string): ExclusiveFi
     // stale later. Close the announcement last, because releasing its flock makes the lock look stale.
     let released = true;
     if (fd !== undefined) {
-      released = attempt(() => files.unlink("lock.release", path));
+      released = quietly(() => files.unlink("lock.release", path));
       files.close(fd);
     }
     if (announced !== null) {
       files.close(announced.fd);
       const { path: mine } = announced;
-      if (released) attempt(() => withdraw(platform, mine));
+      if (released) quietly(() => withdraw(platform, mine));
     }
     throw failure;
   }
@@ -179,14 +180,4 @@ function release(platform: StorePlatform, held: ExclusiveFile): void {
 
 function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
   return a.length === b.length && a.every((byte, index) => byte === b[index]);
-}
-
-/** Runs a cleanup step and returns whether it succeeded. Its error is dropped so as not to hide the original one. */
-function attempt(action: () => void): boolean {
-  try {
-    action();
-    return true;
-  } catch {
-    return false;
-  }
 }

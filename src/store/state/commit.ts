@@ -7,6 +7,7 @@ import {
   type FileSystem,
   type SyncRequest,
 } from "../../platform/fs/files.ts";
+import { quietly } from "../../platform/quietly.ts";
 import type { Admitted, StoreContext } from "../admission.ts";
 import { assertSame, assertUnchanged, changed, lstatOrNull } from "../admit.ts";
 import { assertHeld, type ExclusiveFile } from "../lock/exclusive.ts";
@@ -156,9 +157,9 @@ function abort(context: StoreContext, objects: ReadonlyMap<Token, Uint8Array>): 
   const { files } = context.platform;
   for (const object of objects.keys()) {
     const directory = objectDirectory(context.paths, object);
-    if (!attempt(() => assertObjectDirectory(context, directory))) continue;
-    attempt(() => files.unlink("abort.unlink-payload", payloadPath(context.paths, object)));
-    attempt(() => files.rmdir("abort.rmdir-object", directory));
+    if (!quietly(() => assertObjectDirectory(context, directory))) continue;
+    quietly(() => files.unlink("abort.unlink-payload", payloadPath(context.paths, object)));
+    quietly(() => files.rmdir("abort.rmdir-object", directory));
   }
 }
 
@@ -193,20 +194,11 @@ export async function collect(
     const held: (Descriptor | null)[] = [];
     for (const object of released.slice(from, from + MAX_HELD)) {
       const [directory, payload] = [objectDirectory(paths, object), payloadPath(paths, object)];
-      if (!attempt(() => assertObjectDirectory(context, directory))) continue;
+      if (!quietly(() => assertObjectDirectory(context, directory))) continue;
       held.push(files.hold(payload, dev), files.hold(directory, dev));
-      attempt(() => files.unlink("collect.unlink", payload));
-      attempt(() => files.rmdir("collect.rmdir", directory));
+      quietly(() => files.unlink("collect.unlink", payload));
+      quietly(() => files.rmdir("collect.rmdir", directory));
     }
     await files.letGo(held.filter((fd) => fd !== null));
-  }
-}
-
-function attempt(action: () => void): boolean {
-  try {
-    action();
-    return true;
-  } catch {
-    return false;
   }
 }

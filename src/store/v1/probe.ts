@@ -5,6 +5,7 @@ import process from "node:process";
 import { randomUUID } from "node:crypto";
 import { AgentqError } from "../../errors.ts";
 import { type FileSystem, nodeFiles } from "../../platform/fs/files.ts";
+import { quietly } from "../../platform/quietly.ts";
 import { FILE_MODE } from "../layout.ts";
 import { toTyped } from "./errors.ts";
 
@@ -23,11 +24,7 @@ export function requireV1Place(
   const [probe, second] = [1, 2].map(() =>
     join(at, `.agentq-probe-v1.${process.pid}.${randomUUID()}.tmp`)
   ) as [string, string];
-  try {
-    closeSync(openSync(probe, "wx", FILE_MODE));
-  } catch {
-    return;
-  }
+  if (!quietly(() => closeSync(openSync(probe, "wx", FILE_MODE)))) return;
   try {
     try {
       linkSync(probe, second);
@@ -48,12 +45,6 @@ export function requireV1Place(
       },
     );
   } finally {
-    for (const path of [second, probe]) {
-      try {
-        unlinkSync(path);
-      } catch {
-        // Usually this means that the link was never created.
-      }
-    }
+    for (const path of [second, probe]) quietly(() => unlinkSync(path));
   }
 }

@@ -9,6 +9,7 @@ import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { absolutePath, danglingLink } from "../../../platform/fs/directory.ts";
 import { assertUsableUmask } from "../../../platform/fs/umask.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { startWaiting } from "../../../platform/waiting.ts";
 import { sqliteFault } from "./faults.ts";
 import {
@@ -183,11 +184,7 @@ function connection(
 
 /** SQLite may have rolled back already, as it does when the disk is full. */
 function rollback(db: DatabaseSync): void {
-  try {
-    db.exec("ROLLBACK");
-  } catch {
-    // No transaction is open any more.
-  }
+  quietly(() => db.exec("ROLLBACK"));
 }
 
 /** Retries `work` while another process holds the lock, up to the busy timeout. A busy attempt changes nothing. */
