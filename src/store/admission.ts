@@ -1,7 +1,7 @@
 /** Admission: validates the store's files and loads its state before a transaction uses them. */
 import { Buffer } from "node:buffer";
 import { AgentqError, isAgentqError } from "../errors.ts";
-import { syncError } from "../platform/fs/durable.ts";
+import { syncDirectoryAt } from "../platform/fs/durable.ts";
 import type { FileStat } from "../platform/fs/files.ts";
 import {
   type AdmissionPolicy,
@@ -99,11 +99,7 @@ function admitState(context: StoreContext): KnownState {
   }
   if (large) read = admitFile(files, paths.state, policy, maxStateBytes);
   // The writer may have died between the rename and the sync, so sync to make the state durable.
-  try {
-    files.syncDirectory("admit.sync-parent", paths.namespace);
-  } catch (error) {
-    throw syncError(paths.namespace, error);
-  }
+  syncDirectoryAt(files, "admit.sync-parent", paths.namespace);
   const state = parsed(context, parseState, read.bytes, paths.state);
   if (state.storeId !== context.storeId) throw mismatch(context, paths.state);
   return { stateFile: read.stat, bytes: bytesToKnow([read.bytes]), state };

@@ -4,7 +4,7 @@
  */
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
-import { ioError, makeRoom, syncError } from "../platform/fs/durable.ts";
+import { makeRoom, syncDirectoryAt, withIoError } from "../platform/fs/durable.ts";
 import { lstatOrNull } from "./admit.ts";
 import { DIRECTORY_MODE, NAMESPACE, type StorePaths } from "./layout.ts";
 import { holderLiveness } from "./lock/observed-lock.ts";
@@ -90,16 +90,8 @@ export function moveAside(platform: StorePlatform, paths: StorePaths): string {
     );
   }
   const aside = join(paths.root, `${NAMESPACE}.incomplete-${platform.token()}`);
-  try {
-    moveTree(platform, paths.namespace, aside);
-  } catch (error) {
-    throw ioError("move aside", paths.namespace, error);
-  }
-  try {
-    platform.files.syncDirectory("aside.sync", paths.root);
-  } catch (error) {
-    throw syncError(paths.root, error);
-  }
+  withIoError("move aside", paths.namespace, () => moveTree(platform, paths.namespace, aside));
+  syncDirectoryAt(platform.files, "aside.sync", paths.root);
   return aside;
 }
 

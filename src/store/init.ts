@@ -12,7 +12,7 @@
 import { dirname, join } from "node:path";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { absolutePath, madeThroughNothing } from "../platform/fs/directory.ts";
-import { errnoOf, ioError, syncError } from "../platform/fs/durable.ts";
+import { errnoOf, ioError, syncDirectoryAt, withIoError } from "../platform/fs/durable.ts";
 import { inTurn } from "../platform/fs/directory-lock.ts";
 import { assertUsableUmask } from "../platform/fs/umask.ts";
 import { admitRoot, lstatOrNull, wrongKind } from "./admit.ts";
@@ -158,7 +158,7 @@ function ensureRoot(platform: StorePlatform, root: string): boolean {
 function syncParent(platform: StorePlatform, root: string): void {
   const parent = dirname(root);
   const isLink = lstatOrNull(platform.files, parent)?.kind === "symlink";
-  syncDirectoryAt(platform, "init.sync-root-parent", isLink ? `${parent}/.` : parent);
+  syncDirectoryAt(platform.files, "init.sync-root-parent", isLink ? `${parent}/.` : parent);
 }
 
 /** Syncs the parent of an existing root, whose creator may have died before doing so. */
@@ -179,11 +179,7 @@ function narrowRoot(platform: StorePlatform, root: string): void {
   // The files of a concurrent `init` do not count.
   const isTemporary = (name: string) => name.startsWith(PROBE) || name === NAMESPACE;
   if (!files.readdir(root).every(isTemporary)) return;
-  try {
-    files.chmod("init.chmod-root", root, DIRECTORY_MODE);
-  } catch (error) {
-    throw ioError("chmod", root, error);
-  }
+  withIoError("chmod", root, () => files.chmod("init.chmod-root", root, DIRECTORY_MODE));
 }
 
 const PROBE = ".agentq-probe-";
@@ -192,14 +188,12 @@ const PROBE = ".agentq-probe-";
 function probeModes(platform: StorePlatform, root: string): void {
   const { files } = platform;
   const probe = join(root, `${PROBE}${platform.token()}`);
-  let mode: number;
-  try {
+  const mode = withIoError("make", probe, () => {
     files.mkdir("init.probe-mkdir", probe, DIRECTORY_MODE);
-    mode = files.lstat(probe)?.mode ?? 0;
+    const kept = files.lstat(probe)?.mode ?? 0;
     files.rmdir("init.probe-rmdir", probe);
-  } catch (error) {
-    throw ioError("make", probe, error);
-  }
+    return kept;
+  });
   if (mode === DIRECTORY_MODE) return;
   throw new AgentqError(
     "mode-unsupported",
@@ -229,13 +223,13 @@ function fillNamespace(
 ): void {
   const { files } = platform;
   try {
-    try {
-      files.mkdir("init.mkdir-objects", paths.objects, DIRECTORY_MODE);
-    } catch (error) {
-      throw ioError("make", paths.objects, error);
-    }
-    syncDirectoryAt(platform, "init.sync-objects", paths.objects);
-    syncDirectoryAt(platform, "init.sync-namespace", paths.namespace);
+    withIoError(
+      "make",
+      paths.objects,
+      () => files.mkdir("init.mkdir-objects", paths.objects, DIRECTORY_MODE),
+    );
+    syncDirectoryAt(files, "init.sync-objects", paths.objects);
+    syncDirectoryAt(files, "init.sync-namespace", paths.namespace);
     createFile(platform, paths.state, encodeState(emptyState(storeId)), {
       create: "init.create-state",
       write: "init.write-state",
@@ -247,8 +241,8 @@ function fillNamespace(
       write: "init.write-format",
       sync: "init.sync-format",
     });
-    syncDirectoryAt(platform, "init.sync-namespace", paths.namespace);
-    syncDirectoryAt(platform, "init.sync-root", paths.root);
+    syncDirectoryAt(files, "init.sync-namespace", paths.namespace);
+    syncDirectoryAt(files, "init.sync-root", paths.root);
   } finally {
     releaseOrKeep(platform, lock);
   }
@@ -261,7 +255,7 @@ function createFile(
   sites: { create: StoreSite; write: StoreSite; sync: StoreSite },
 ): void {
   const { files } = platform;
-  try {
+  withIoError("write", path, () => {
     const fd = files.create(sites.create, path, FILE_MODE);
     try {
       files.write(sites.write, fd, content);
@@ -269,15 +263,5 @@ function createFile(
     } finally {
       files.close(fd);
     }
-  } catch (error) {
-    throw ioError("write", path, error);
-  }
-}
-
-function syncDirectoryAt(platform: StorePlatform, site: StoreSite, path: string): void {
-  try {
-    platform.files.syncDirectory(site, path);
-  } catch (error) {
-    throw syncError(path, error);
-  }
+  });
 }

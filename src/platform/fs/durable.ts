@@ -44,8 +44,17 @@ export function replaceFileDurable(
 
 /** Syncs a directory. Throws `durability-unavailable` if the file system cannot do so (EINVAL, ENOTSUP). */
 export function syncDirectory(path: string, files: FileSystem = nodeFiles): void {
+  syncDirectoryAt(files, "durable.sync-directory", path);
+}
+
+/** Like {@link syncDirectory}, at a call site of the caller's. */
+export function syncDirectoryAt<Site extends string>(
+  files: FileSystem<Site>,
+  site: Site,
+  path: string,
+): void {
   try {
-    files.syncDirectory("durable.sync-directory", path);
+    files.syncDirectory(site, path);
   } catch (error) {
     throw syncError(path, error);
   }
@@ -94,6 +103,15 @@ export function ioError(
     retryable: errno === "EINTR" || errno === "EMFILE" || errno === "ENFILE" || errno === "EAGAIN",
     details: { operation, path, ...(errno === null ? {} : { errno }), ...details },
   });
+}
+
+/** Runs `action`, and throws its failure as an {@link ioError}. */
+export function withIoError<T>(operation: string, path: string, action: () => T): T {
+  try {
+    return action();
+  } catch (cause) {
+    throw ioError(operation, path, cause);
+  }
 }
 
 /** Runs `write`, and names `path` if it fails: the runtime's errors of write(2) and fsync(2) name no file. */

@@ -1,9 +1,9 @@
 /** Recognises v1 queue directories by their names and contents, and creates them. */
-import { lstatSync, mkdirSync, readdirSync, type Stats, statSync } from "node:fs";
+import { lstatSync, mkdirSync, readdirSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { madeThroughNothing } from "../../platform/fs/directory.ts";
-import { errnoOf, ioError } from "../../platform/fs/durable.ts";
+import { errnoOf, ioError, withIoError } from "../../platform/fs/durable.ts";
 import { assertUsableUmask } from "../../platform/fs/umask.ts";
 import { MESSAGE, v1Contents } from "../../store/v1/contents.ts";
 import { requireV1Place } from "../../store/v1/probe.ts";
@@ -15,12 +15,7 @@ export const FAILED = "failed";
 
 /** Checks or creates the directory of `v1:DIR`. Throws `backend-missing` if it is missing and `create` is false. */
 export function requireDirectory(path: string, create: boolean): void {
-  let found: Stats | undefined;
-  try {
-    found = statSync(path, { throwIfNoEntry: false });
-  } catch (error) {
-    throw ioError("look at", path, error);
-  }
+  const found = withIoError("look at", path, () => statSync(path, { throwIfNoEntry: false }));
   if (found?.isDirectory()) return;
   if (found !== undefined) {
     throw new AgentqError("io-error", `${path} is not a directory`, {

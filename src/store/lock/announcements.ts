@@ -7,7 +7,7 @@
  * its announcement removed, or held by an observer, makes a new one.
  */
 import { dirname, join } from "node:path";
-import { errnoOf, ioError } from "../../platform/fs/durable.ts";
+import { errnoOf, ioError, withIoError } from "../../platform/fs/durable.ts";
 import { sameFile } from "../../platform/fs/files.ts";
 import { createHash } from "../../platform/hash.ts";
 import type { Liveness, ProcessIdentity } from "../../platform/process/host.ts";
@@ -43,11 +43,7 @@ export function allAnnouncements(platform: StorePlatform, directory: string): An
 }
 
 export function listDirectory(platform: StorePlatform, path: string): string[] {
-  try {
-    return platform.files.readdir(path);
-  } catch (error) {
-    throw ioError("list", path, error);
-  }
+  return withIoError("list", path, () => platform.files.readdir(path));
 }
 
 /** `<lock>.<token>.<pid>.<start time>.<kernel>` */

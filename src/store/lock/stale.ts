@@ -15,6 +15,7 @@ import { releaseOrKeep, tryExclusive } from "./exclusive.ts";
 import { holderLiveness, isStillThere, type ObservedLock, observeLock } from "./observed-lock.ts";
 import { LOCK_NAME } from "../layout.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
+import type { StoreSite } from "../sites.ts";
 import type { StorePlatform } from "../types.ts";
 
 /** The evidence that the owner is dead: proof from the kernel, or an operator's confirmation of the lock's token. */
@@ -55,14 +56,13 @@ export function removeStaleLock(
     if (!isStillThere(platform, observed)) return false;
     // A lock without a readable owner has no unique token, so repeat the proof while holding the recovery lock.
     if (!provedGone(platform, observed, proof)) return false;
-    try {
-      platform.files.unlink("unlock.remove-lock", observed.path);
-    } catch (error) {
-      if (errnoOf(error) !== "ENOENT") throw ioError("remove", observed.path, error);
-    }
+    remove(platform, "unlock.remove-lock", observed.path);
     const left = announcements(platform, observed.path);
     if (observed.owner === null) removeDeadAnnouncements(platform, left);
-    else removeAnnouncementsOf(platform, left, observed.token);
+    else {
+      const own = left.filter((one) => isOfToken(one, observed.token));
+      for (const one of own) removeAnnouncement(platform, one);
+    }
     return true;
   } finally {
     releaseOrKeep(platform, held);
@@ -97,37 +97,34 @@ export function removeDeadAnnouncements(
 ): number {
   let removed = 0;
   for (const one of announced) {
-    const liveness = announcerLiveness(platform, one, () => removed += remove(platform, one));
+    const liveness = announcerLiveness(
+      platform,
+      one,
+      () => removed += removeAnnouncement(platform, one),
+    );
     if (liveness !== "unknown") continue;
     if (because !== "vouched") {
       const filled = (lstatOrNull(platform.files, one.path)?.size ?? 0) > 0;
       if (because !== "locked" || !filled) continue;
     }
-    removed += remove(platform, one);
+    removed += removeAnnouncement(platform, one);
   }
   return removed;
 }
 
-/** Removes the announcements that belong to the lock with this token. */
-function removeAnnouncementsOf(
-  platform: StorePlatform,
-  announced: readonly Announcement[],
-  token: string,
-): void {
-  for (const one of announced) {
-    if (isOfToken(one, token)) remove(platform, one);
-  }
-}
-
-function remove(platform: StorePlatform, { path }: Announcement): 0 | 1 {
+/** Returns the number of removed files, which is 0 if the file is already gone. */
+function remove(platform: StorePlatform, site: StoreSite, path: string): 0 | 1 {
   try {
-    platform.files.unlink("unlock.remove-announcement", path);
+    platform.files.unlink(site, path);
     return 1;
   } catch (error) {
     if (errnoOf(error) !== "ENOENT") throw ioError("remove", path, error);
     return 0;
   }
 }
+
+const removeAnnouncement = (platform: StorePlatform, { path }: Announcement): 0 | 1 =>
+  remove(platform, "unlock.remove-announcement", path);
 
 const RECOVERY_NAME = /^\.state-transfer\.lock\.recover-(?:[0-9a-f]{32}|unreadable-[0-9]+)$/;
 

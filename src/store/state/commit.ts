@@ -1,6 +1,6 @@
 /** Writes and syncs a transaction's files in order, then deletes released objects (see `transaction.ts`). */
 import { AgentqError } from "../../errors.ts";
-import { ioError, syncError } from "../../platform/fs/durable.ts";
+import { ioError, syncError, withIoError } from "../../platform/fs/durable.ts";
 import {
   type Descriptor,
   type FileStat,
@@ -80,14 +80,12 @@ async function write(
   const { paths } = context;
   const { files } = context.platform;
   const { path: temp, fd } = lock.announcement!;
+  // The lock's announcement is still empty, and serves as the temporary file.
+  const writeTemp = (): void =>
+    withIoError("write", temp, () => files.write("state.write-temp", fd, state));
   if (objects.size === 0) {
-    writeTemp(files, lock, state);
-    try {
-      files.sync("state.sync-temp", fd);
-    } catch (error) {
-      throw ioError("write", temp, error);
-    }
-    return fstat(files, lock);
+    writeTemp();
+    withIoError("write", temp, () => files.sync("state.sync-temp", fd));
   }
   const all = [...objects];
   for (let from = 0; from < all.length; from += MAX_OPEN) {
@@ -98,7 +96,7 @@ async function write(
         ...made.map(({ directory }) => directorySync("object.sync-directory", directory)),
       ];
       if (from + MAX_OPEN >= all.length) {
-        writeTemp(files, lock, state);
+        writeTemp();
         syncs.push(directorySync("objects.sync", paths.objects));
         syncs.push({ site: "state.sync-temp", path: temp, fd });
       }
@@ -107,7 +105,7 @@ async function write(
       for (const { fd } of made) files.close(fd);
     }
   }
-  return fstat(files, lock);
+  return withIoError("write", temp, () => files.fstat(fd));
 }
 
 type NamedSync = SyncRequest<StoreSite> & { readonly path: string };
@@ -127,29 +125,6 @@ async function syncAll(
   const { path } = syncs[failed]!;
   if ("directory" in syncs[failed]!) throw syncError(path, errors[failed]);
   throw ioError("sync", path, errors[failed]);
-}
-
-/** Writes the new state to the lock's announcement, which is still empty and serves as the temporary file. */
-function writeTemp(
-  files: FileSystem<StoreSite>,
-  lock: ExclusiveFile,
-  state: readonly Uint8Array[],
-): void {
-  const { path, fd } = lock.announcement!;
-  try {
-    files.write("state.write-temp", fd, state);
-  } catch (error) {
-    throw ioError("write", path, error);
-  }
-}
-
-function fstat(files: FileSystem<StoreSite>, lock: ExclusiveFile): FileStat {
-  const { path, fd } = lock.announcement!;
-  try {
-    return files.fstat(fd);
-  } catch (error) {
-    throw ioError("write", path, error);
-  }
 }
 
 /** Deletes the objects of a failed commit. Any that cannot be deleted are left as orphans for `gc`. */
