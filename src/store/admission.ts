@@ -51,7 +51,7 @@ export interface Admitted extends KnownState {
   readonly namespace: FileStat;
 }
 
-const MAX_FORMAT_BYTES = 4096;
+export const MAX_FORMAT_BYTES = 4096;
 
 /** Validates the root, the namespace, format.json, state.json and `objects/`, and makes the state durable. */
 export function admit(context: StoreContext): Admitted {

@@ -174,9 +174,7 @@ export function referencedObjects(state: StoreState): Map<Token, ObjectUse> {
 }
 
 function readPayload(context: StoreContext, object: Token, encoding: string | null): void {
-  const { platform, paths, policy, limits } = context;
-  const bytes = readObject(platform.files, paths, object, policy, limits.maxPayloadBytes);
-  const decoded = decodePayload(bytes, encoding);
+  const decoded = decodePayload(readObject(context, object), encoding);
   if ("problem" in decoded) {
     throw new AgentqError("payload-unreadable", `${decoded.problem} (${object})`);
   }

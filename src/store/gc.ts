@@ -10,11 +10,11 @@ import { objectDirectory, payloadPath, TOKEN_PATTERN } from "./layout.ts";
 import { allAnnouncements } from "./lock/announcements.ts";
 import { holderLiveness } from "./lock/observed-lock.ts";
 import { findLocks, removeDeadAnnouncements, removeStaleLock } from "./lock/stale.ts";
-import { type StoreContext, withLock } from "./state/transaction.ts";
+import { type StoreContext, transact } from "./state/transaction.ts";
 import type { GcReport } from "./types.ts";
 
 export async function gc(context: StoreContext): Promise<GcReport> {
-  return await withLock(context, (state) => {
+  return await transact(context, ({ state }) => {
     const { paths, platform, policy } = context;
     const { files } = platform;
     // A duplicate key hides a reference, whose payload would then be mistaken for an orphan.

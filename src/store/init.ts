@@ -23,7 +23,7 @@ import {
   tryExclusive,
 } from "./lock/exclusive.ts";
 import { DIRECTORY_MODE, FILE_MODE, NAMESPACE, type StorePaths, storePaths } from "./layout.ts";
-import { beingMade, readIdentity } from "./open.ts";
+import { beingMade, readContext } from "./open.ts";
 import { storePlatform, storeWait } from "./platform.ts";
 import { moveAside, withRemains } from "./incomplete-init.ts";
 import { emptyState } from "./state/state.ts";
@@ -122,8 +122,7 @@ async function refuseExisting(
   options: InitOptions,
 ): Promise<void> {
   try {
-    const { format } = await readIdentity(platform, paths, storeWait(paths.root, options), options);
-    const { storeId } = format;
+    const { storeId } = await readContext(platform, paths, storeWait(paths.root, options), options);
     throw new AgentqError("store-exists", `${paths.root} already contains store ${storeId}`, {
       details: { path: paths.root, storeId },
     });

@@ -33,13 +33,9 @@ export function readState(context: StoreContext): StoreState {
       context.trusted = { stateFile, bytes, state };
       return state;
     } catch (error) {
-      if (!mayBeRenameRace(error) || tries === MAX_TRIES) throw error;
+      if (!isAgentqError(error, "identity-changed") || tries === MAX_TRIES) throw error;
     }
   }
-}
-
-function mayBeRenameRace(error: unknown): boolean {
-  return isAgentqError(error, "identity-changed");
 }
 
 type PayloadReader = (object: Token) => Uint8Array | AgentqError;
@@ -52,7 +48,6 @@ export function readPayload<T>(
   context: StoreContext,
   view: (state: StoreState, read: PayloadReader) => T,
 ): T {
-  const { platform, paths, policy, limits } = context;
   const known = new Map<Token, Uint8Array>();
   for (let tries = 1;; tries++) {
     const state = readState(context);
@@ -62,7 +57,7 @@ export function readPayload<T>(
       const before = known.get(object);
       if (before !== undefined) return before;
       try {
-        const bytes = readObject(platform.files, paths, object, policy, limits.maxPayloadBytes);
+        const bytes = readObject(context, object);
         known.set(object, bytes);
         return bytes;
       } catch (error) {

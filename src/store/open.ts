@@ -2,7 +2,7 @@
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { absolutePath } from "../platform/fs/directory.ts";
 import { throwIfAborted } from "../platform/clock.ts";
-import { startWaiting, type Waiting } from "../platform/waiting.ts";
+import { startWaiting } from "../platform/waiting.ts";
 import { admitDirectory, admitFile, admitRoot, lstatOrNull, wrongKind } from "./admit.ts";
 import { allAnnouncements, announcerLiveness, listDirectory } from "./lock/announcements.ts";
 import { holderLiveness, observeLock } from "./lock/observed-lock.ts";
@@ -10,16 +10,14 @@ import { orDamaged } from "./damage.ts";
 import { type StorePaths, storePaths } from "./layout.ts";
 import type { LockWait } from "./lock/lock.ts";
 import { DEFAULT_LIMITS, storePlatform, storeWait } from "./platform.ts";
-import { parseFormat, type StoreFormat } from "./state/state-file.ts";
-import { admit, decode } from "./admission.ts";
+import { parseFormat } from "./state/state-file.ts";
+import { admit, decode, MAX_FORMAT_BYTES } from "./admission.ts";
 import type { StoreContext } from "./state/transaction.ts";
 import type { StoreOptions, StorePlatform } from "./types.ts";
 import { withRecoveryHint } from "./incomplete-init.ts";
 import { shellWord } from "../platform/process/shell-word.ts";
 import { refuseInsideStore } from "./v2-marks.ts";
 import { findV1Mark, v1Directory } from "./v1/detect.ts";
-
-const MAX_FORMAT_BYTES = 4096;
 
 /**
  * Opens the store in `root` and returns the context that its operations use.
@@ -31,34 +29,7 @@ export async function openContext(root: string, options: StoreOptions): Promise<
   const platform = storePlatform(options);
   const wait = storeWait(paths.root, options);
   const opening = { ...wait, signal: options.openingSignal ?? wait.signal };
-  const { format, trusted } = await readIdentity(platform, paths, opening, options);
-  return { ...makeContext(paths, platform, wait, options, format), trusted };
-}
-
-/** The format and state that were read when the store was opened. */
-export interface StoreIdentity {
-  readonly format: StoreFormat;
-  /** The state, validated and durable. */
-  readonly trusted: StoreContext["trusted"];
-}
-
-function makeContext(
-  paths: StorePaths,
-  platform: StorePlatform,
-  wait: LockWait,
-  options: StoreOptions,
-  format: StoreFormat,
-): StoreContext {
-  return {
-    paths,
-    platform,
-    wait,
-    limits: { ...DEFAULT_LIMITS, ...options.limits },
-    policy: { strictModes: !format.openModes },
-    storeId: format.storeId,
-    trusted: null,
-    formatFile: null,
-  };
+  return { ...await readContext(platform, paths, opening, options), wait };
 }
 
 /** How often and how long to retry while another process may be initialising the store. */
@@ -71,57 +42,47 @@ const BEGINNING_TRIES = 50;
  * Reads the store's format and state. If a running process holds or is about to take the lock in order to initialise
  * the store, this waits for it, up to the lock timeout.
  */
-export async function readIdentity(
+export async function readContext(
   platform: StorePlatform,
   paths: StorePaths,
   wait: LockWait,
   options: StoreOptions,
-): Promise<StoreIdentity> {
-  const waiting = startWaiting();
-  try {
-    return await waitForIdentity(platform, paths, wait, options, waiting);
-  } finally {
-    waiting.over();
-  }
-}
-
-async function waitForIdentity(
-  platform: StorePlatform,
-  paths: StorePaths,
-  wait: LockWait,
-  options: StoreOptions,
-  waiting: Waiting,
-): Promise<StoreIdentity> {
+): Promise<StoreContext> {
   const started = performance.now();
   let ended = false;
   let isUsed = false;
-  for (let tries = 1;; tries++) {
-    try {
-      return readValidFiles(platform, paths, wait, options);
-    } catch (cause) {
-      const error = orDamaged(platform, paths, cause);
-      if (error !== cause && !isUsed) {
-        // The store may have been completed and used since its files were read. Read again before reporting damage.
-        isUsed = true;
-        continue;
+  const waiting = startWaiting();
+  try {
+    for (let tries = 1;; tries++) {
+      try {
+        return readValidFiles(platform, paths, wait, options);
+      } catch (cause) {
+        const error = orDamaged(platform, paths, cause);
+        if (error !== cause && !isUsed) {
+          // The store may have been completed and used since its files were read. Read again before reporting damage.
+          isUsed = true;
+          continue;
+        }
+        const renamed = isAgentqError(error, "identity-changed") && tries <= GRACE_TRIES;
+        if (!isAgentqError(error, "init-incomplete") && !renamed) throw error;
+        const held = isHeld(platform, paths);
+        if (performance.now() - started >= wait.timeoutMs) {
+          throw held ? beingMade(paths) : withRecoveryHint(platform, paths, error);
+        }
+        const underWay = held || (tries <= BEGINNING_TRIES && isBeginning(platform, paths));
+        if (tries > GRACE_TRIES && !underWay) {
+          // The initialisation may have succeeded since the files were read, so read them once more.
+          if (ended) throw withRecoveryHint(platform, paths, error);
+          ended = true;
+          continue;
+        }
       }
-      const renamed = isAgentqError(error, "identity-changed") && tries <= GRACE_TRIES;
-      if (!isAgentqError(error, "init-incomplete") && !renamed) throw error;
-      const held = isHeld(platform, paths);
-      if (performance.now() - started >= wait.timeoutMs) {
-        throw held ? beingMade(paths) : withRecoveryHint(platform, paths, error);
-      }
-      const underWay = held || (tries <= BEGINNING_TRIES && isBeginning(platform, paths));
-      if (tries > GRACE_TRIES && !underWay) {
-        // The initialisation may have succeeded since the files were read, so read them once more.
-        if (ended) throw withRecoveryHint(platform, paths, error);
-        ended = true;
-        continue;
-      }
+      throwIfAborted(wait.signal);
+      waiting.still(() => `waiting for another process to initialise the store in ${paths.root}`);
+      await platform.sleep(GRACE_MS);
     }
-    throwIfAborted(wait.signal);
-    waiting.still(() => `waiting for another process to initialise the store in ${paths.root}`);
-    await platform.sleep(GRACE_MS);
+  } finally {
+    waiting.over();
   }
 }
 
@@ -151,7 +112,7 @@ function readValidFiles(
   paths: StorePaths,
   wait: LockWait,
   options: StoreOptions,
-): StoreIdentity {
+): StoreContext {
   const { files } = platform;
   if (lstatOrNull(files, paths.namespace) === null) throw missing(platform, paths);
   const modesUnknown = { strictModes: false };
@@ -164,9 +125,19 @@ function readValidFiles(
   }
   const file = admitFile(files, paths.format, modesUnknown, MAX_FORMAT_BYTES);
   const format = parseFormat(decode(file.bytes), paths.format);
+  const context: StoreContext = {
+    paths,
+    platform,
+    wait,
+    limits: { ...DEFAULT_LIMITS, ...options.limits },
+    policy: { strictModes: !format.openModes },
+    storeId: format.storeId,
+    trusted: null,
+    formatFile: null,
+  };
   // Validate everything as a transaction would, with the permission policy that the store records.
-  const { stateFile, bytes, state } = admit(makeContext(paths, platform, wait, options, format));
-  return { format, trusted: { stateFile, bytes, state } };
+  const { stateFile, bytes, state } = admit(context);
+  return { ...context, trusted: { stateFile, bytes, state }, formatFile: null };
 }
 
 /** Returns `store-missing` or `v1-directory`. Throws if the root is inside another store or is not a directory. */

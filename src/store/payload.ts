@@ -2,7 +2,8 @@
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { errnoOf, ioError } from "../platform/fs/durable.ts";
 import type { Descriptor, FileSystem } from "../platform/fs/files.ts";
-import { type AdmissionPolicy, admitDirectory, admitFile } from "./admit.ts";
+import type { StoreContext } from "./admission.ts";
+import { admitDirectory, admitFile } from "./admit.ts";
 import {
   DIRECTORY_MODE,
   FILE_MODE,
@@ -155,16 +156,11 @@ function makeObjectDirectory(files: FileSystem<StoreSite>, directory: string): v
  * @throws `payload-unreadable` if the object is missing, damaged or replaced; `mode-unsupported` for wrong permissions;
  * `identity-changed` for another owner; `io-error` if the read may succeed later (EMFILE, EACCES, EIO, …)
  */
-export function readObject(
-  files: FileSystem<StoreSite>,
-  paths: StorePaths,
-  object: Token,
-  policy: AdmissionPolicy,
-  limit: number,
-): Uint8Array {
+export function readObject(context: StoreContext, object: Token): Uint8Array {
+  const { platform: { files }, paths, policy, limits } = context;
   try {
     admitDirectory(files, objectDirectory(paths, object), policy);
-    return admitFile(files, payloadPath(paths, object), policy, limit).bytes;
+    return admitFile(files, payloadPath(paths, object), policy, limits.maxPayloadBytes).bytes;
   } catch (error) {
     if (isEnvironmentError(error)) throw error;
     const errno = error instanceof AgentqError ? error.details?.errno : errnoOf(error);

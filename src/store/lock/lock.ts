@@ -1,7 +1,7 @@
 /** The store's lock file, which lets only one transaction run at a time across all processes. */
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { throwIfAborted } from "../../platform/clock.ts";
-import { startWaiting, type Waiting } from "../../platform/waiting.ts";
+import { startWaiting } from "../../platform/waiting.ts";
 import { type ExclusiveFile, releaseLeftovers, tryExclusive } from "./exclusive.ts";
 import { holderLiveness, type ObservedLock, observeLock } from "./observed-lock.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
@@ -34,62 +34,53 @@ export async function acquireLock(
   path: string,
   wait: LockWait,
 ): Promise<ExclusiveFile> {
-  const waiting = startWaiting();
-  try {
-    return await waitForLock(platform, path, wait, waiting);
-  } finally {
-    waiting.over();
-  }
-}
-
-async function waitForLock(
-  platform: StorePlatform,
-  path: string,
-  wait: LockWait,
-  waiting: Waiting,
-): Promise<ExclusiveFile> {
   const started = performance.now();
   let pause = SHORTEST_PAUSE_MS;
   let provedAt = -Infinity;
   let seenAt = started;
   let provedToken: string | null = null;
   let observed: ObservedLock | null = null;
-  while (true) {
-    // Retry on every pass, because the holder may be in this process and may have failed to release.
-    releaseLeftovers(platform);
-    // An attempt creates files, so only observe the lock while it is known to be held.
-    if (observed === null) {
-      const held = tryExclusive(platform, path);
-      if (held !== null) return held;
-    }
-    observed = observeLock(platform, path);
-    const now = performance.now();
-    const expired = now - started >= wait.timeoutMs;
-    if (observed === null) {
-      if (expired) throw locked(wait, path, null, "unknown");
-      continue;
-    }
-    if (observed.token !== provedToken || now - provedAt >= PROOF_INTERVAL_MS || expired) {
-      if (observed.token !== provedToken) seenAt = now;
-      provedToken = observed.token;
-      provedAt = now;
-      const liveness = holderLiveness(platform, observed);
-      if (liveness === "gone") {
-        if (!wait.recoverStale) throw locked(wait, path, observed, liveness);
-        if (recover(platform, observed)) {
-          observed = null;
-          continue;
-        }
+  const waiting = startWaiting();
+  try {
+    while (true) {
+      // Retry on every pass, because the holder may be in this process and may have failed to release.
+      releaseLeftovers(platform);
+      // An attempt creates files, so only observe the lock while it is known to be held.
+      if (observed === null) {
+        const held = tryExclusive(platform, path);
+        if (held !== null) return held;
       }
-      // Wait briefly even then, because a virtual machine with the same host name looks like an earlier boot.
-      const isFutile = now - seenAt >= MOMENT_MS && isOfEarlierBoot(observed);
-      if (expired || isFutile) throw locked(wait, path, observed, liveness);
+      observed = observeLock(platform, path);
+      const now = performance.now();
+      const expired = now - started >= wait.timeoutMs;
+      if (observed === null) {
+        if (expired) throw locked(wait, path, null, "unknown");
+        continue;
+      }
+      if (observed.token !== provedToken || now - provedAt >= PROOF_INTERVAL_MS || expired) {
+        if (observed.token !== provedToken) seenAt = now;
+        provedToken = observed.token;
+        provedAt = now;
+        const liveness = holderLiveness(platform, observed);
+        if (liveness === "gone") {
+          if (!wait.recoverStale) throw locked(wait, path, observed, liveness);
+          if (recover(platform, observed)) {
+            observed = null;
+            continue;
+          }
+        }
+        // Wait briefly even then, because a virtual machine with the same host name looks like an earlier boot.
+        const isFutile = now - seenAt >= MOMENT_MS && isOfEarlierBoot(observed);
+        if (expired || isFutile) throw locked(wait, path, observed, liveness);
+      }
+      throwIfAborted(wait.signal);
+      const holder = observed;
+      waiting.still(() => `waiting for the store's lock, held by ${describeOwner(holder)}`);
+      await platform.sleep(pause * (0.5 + Math.random()));
+      pause = Math.min(pause * 1.5, LONGEST_PAUSE_MS);
     }
-    throwIfAborted(wait.signal);
-    const holder = observed;
-    waiting.still(() => `waiting for the store's lock, held by ${describeOwner(holder)}`);
-    await platform.sleep(pause * (0.5 + Math.random()));
-    pause = Math.min(pause * 1.5, LONGEST_PAUSE_MS);
+  } finally {
+    waiting.over();
   }
 }
 

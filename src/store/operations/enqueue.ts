@@ -36,7 +36,7 @@ export async function enqueueMany(
       const { pending } = getSlot(transaction.state, queue, id);
       if (pending !== null) transaction.releaseObject(pending.object);
       const reference: Reference = {
-        generation: transaction.token(),
+        generation: context.platform.token(),
         object: transaction.addObject(bytes),
         seq: transaction.revision,
         attempts: 0,

@@ -30,13 +30,10 @@ export interface Transaction {
   /** The revision that the state will have if anything changes. */
   readonly revision: Revision;
   readonly context: StoreContext;
-  /** A fresh token, unlike any in the state. */
-  token(): Token;
   /** Adds a payload, which is written before the commit. */
   addObject(bytes: Uint8Array): Token;
   /** Marks a payload as unreferenced, so that it is deleted after the commit. */
   releaseObject(object: Token): void;
-  readObject(object: Token): Uint8Array;
   /** Marks the state as changed. With `bounded`, the change must respect the limits on new messages. */
   change(growth?: "bounded"): void;
 }
@@ -72,15 +69,15 @@ async function inTurn<T>(
   body: (transaction: Transaction) => T,
   signal: AbortSignal | undefined,
 ): Promise<T> {
-  const { platform, paths } = context;
-  const wait = signal === undefined
-    ? context.wait
-    : { ...context.wait, signal: either(context.wait.signal, signal) };
+  const { platform, paths, wait } = context;
+  const either = signal && wait.signal
+    ? AbortSignal.any([wait.signal, signal])
+    : signal ?? wait.signal;
   const timeoutMs = Math.max(
     wait.timeoutMs - (performance.now() - asked),
     Math.min(wait.timeoutMs, LEAST_WAIT_MS),
   );
-  const lock = await acquireLock(platform, paths.lock, { ...wait, timeoutMs });
+  const lock = await acquireLock(platform, paths.lock, { ...wait, timeoutMs, signal: either });
   try {
     return await runLocked(context, lock, body);
   } catch (error) {
@@ -91,21 +88,9 @@ async function inTurn<T>(
   }
 }
 
-function either(one: AbortSignal | undefined, other: AbortSignal): AbortSignal {
-  return one === undefined ? other : AbortSignal.any([one, other]);
-}
-
 /** Converts a system error that no more specific handler caught to an `io-error`. */
 export function typed(paths: StorePaths, error: unknown): unknown {
   return errnoOf(error) === null ? error : ioError("use the store in", paths.root, error);
-}
-
-/** Runs `action` under the lock on the admitted and synced state, without committing anything. */
-export async function withLock<T>(
-  context: StoreContext,
-  action: (state: StoreState) => T,
-): Promise<T> {
-  return await transact(context, ({ state }) => action(state));
 }
 
 async function runLocked<T>(
@@ -123,17 +108,12 @@ async function runLocked<T>(
     state,
     revision: nextRevision(state.revision),
     context,
-    token: () => context.platform.token(),
     addObject(bytes) {
       const object = context.platform.token();
       objects.set(object, bytes);
       return object;
     },
     releaseObject: (object) => void released.push(object),
-    readObject: (object) => {
-      const { platform, paths, policy, limits } = context;
-      return readObject(platform.files, paths, object, policy, limits.maxPayloadBytes);
-    },
     change(growth) {
       changed = true;
       if (growth === "bounded") grows = true;
@@ -160,7 +140,7 @@ async function runLocked<T>(
 /** Reads a payload under the lock. Returns the error instead if the payload is permanently unreadable. */
 export function readOrError(transaction: Transaction, object: Token): Uint8Array | AgentqError {
   try {
-    return transaction.readObject(object);
+    return readObject(transaction.context, object);
   } catch (error) {
     if (!isAgentqError(error, "payload-unreadable")) throw error;
     return error;
