@@ -88,11 +88,6 @@ export function checkMessageId(id: string): string {
   );
 }
 
-/** True when `queue` is `tree` or lies below it. */
-export function isInTree(queue: string, tree: string): boolean {
-  return queue === tree || queue.startsWith(`${tree}/`);
-}
-
 /** Quotes untrusted text for an error message, escaping it and truncating it to 80 characters. */
 export function quoted(text: string): string {
   const shown = text.length > 80 ? `${text.slice(0, 80)}…` : text;

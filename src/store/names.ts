@@ -33,3 +33,17 @@ export function assertId(id: string): void {
       "or be a Windows device name.",
   });
 }
+
+/** Chooses a dead letter's id: the message's id, with the first free numeric suffix if that id is taken. */
+export function freeFailedId(id: string, taken: (failedId: string) => boolean): string {
+  if (!taken(id)) return id;
+  for (let n = 2;; n++) {
+    const name = `${id.slice(0, 99 - String(n).length)}.${n}`; // Ids have at most 100 characters.
+    if (!taken(name)) return name;
+  }
+}
+
+/** True when `queue` is `tree` or lies below it. */
+export function isInTree(queue: string, tree: string): boolean {
+  return queue === tree || queue.startsWith(`${tree}/`);
+}

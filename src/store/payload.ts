@@ -89,51 +89,38 @@ export async function makeObjects(
   paths: StorePaths,
   objects: readonly (readonly [Token, Uint8Array])[],
 ): Promise<MadeObject[]> {
-  if (objects.length === 1) return [makeObject(files, paths, ...objects[0]!)];
+  const isAlone = objects.length === 1;
   const made = await Promise.allSettled(
-    objects.map(([object, bytes]) => makeObjectLater(files, paths, object, bytes)),
+    objects.map(([object, bytes]) => makeObject(files, paths, object, bytes, isAlone)),
   );
   const failed = made.find(({ status }) => status === "rejected");
-  if (failed === undefined) return made.map((one) => (one as Fulfilled<MadeObject>).value);
+  if (failed === undefined) {
+    return made.map((one) => (one as PromiseFulfilledResult<MadeObject>).value);
+  }
   for (const one of made) if (one.status === "fulfilled") files.close(one.value.fd);
   throw (failed as PromiseRejectedResult).reason;
 }
 
-type Fulfilled<T> = PromiseFulfilledResult<T>;
-
-function makeObject(
+async function makeObject(
   files: FileSystem<StoreSite>,
   paths: StorePaths,
   object: Token,
   bytes: Uint8Array,
-): MadeObject {
-  const directory = objectDirectory(paths, object);
-  const path = payloadPath(paths, object);
-  makeObjectDirectory(files, directory);
-  let fd: Descriptor | undefined;
-  try {
-    fd = files.create("object.create", path, FILE_MODE);
-    files.write("object.write", fd, bytes);
-    return { directory, path, fd };
-  } catch (error) {
-    if (fd !== undefined) files.close(fd);
-    throw ioError("write", path, error);
-  }
-}
-
-async function makeObjectLater(
-  files: FileSystem<StoreSite>,
-  paths: StorePaths,
-  object: Token,
-  bytes: Uint8Array,
+  isAlone: boolean,
 ): Promise<MadeObject> {
   const directory = objectDirectory(paths, object);
   const path = payloadPath(paths, object);
   makeObjectDirectory(files, directory);
   let fd: Descriptor | undefined;
   try {
-    fd = await files.createLater("object.create", path, FILE_MODE);
-    return { directory, path, fd: files.writeEarly("object.write", fd, path, bytes) };
+    if (isAlone) {
+      fd = files.create("object.create", path, FILE_MODE);
+      files.write("object.write", fd, bytes);
+    } else {
+      fd = await files.createLater("object.create", path, FILE_MODE);
+      fd = files.writeEarly("object.write", fd, path, bytes);
+    }
+    return { directory, path, fd };
   } catch (error) {
     if (fd !== undefined) files.close(fd);
     throw ioError("write", path, error);

@@ -1,9 +1,10 @@
 /** `queue create|ls|rm|clear|size|status`: commands on whole queues. */
 import { AgentqError } from "../../../src/errors.ts";
 import { noQueue } from "../../../src/queuefs/backends/shared.ts";
-import { isInTree, isQueueName } from "../../../src/queuefs/names.ts";
+import { isQueueName } from "../../../src/queuefs/names.ts";
 import type { QueueBackend, QueueCounts } from "../../../src/queuefs/contract.ts";
 import { removeMetrics } from "../../../src/queuefs/metrics-files.ts";
+import { isInTree } from "../../../src/store/names.ts";
 import type { Context } from "../../context.ts";
 import type { CommandModule, Flags } from "../../args/spec.ts";
 import { shownName } from "../../output/escape.ts";

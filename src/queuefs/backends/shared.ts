@@ -68,15 +68,6 @@ export function idInUse(
   );
 }
 
-/** Chooses a dead letter's id: the message's id, with the first free numeric suffix if that id is taken. */
-export function freeFailedId(id: string, taken: (failedId: string) => boolean): string {
-  if (!taken(id)) return id;
-  for (let n = 2;; n++) {
-    const name = `${id.slice(0, 99 - String(n).length)}.${n}`; // Ids have at most 100 characters.
-    if (!taken(name)) return name;
-  }
-}
-
 /** Throws `stale-delivery` when a settlement did nothing, naming every such message. */
 export function refuseStale(
   queue: string,

@@ -12,6 +12,7 @@ import { existsSync, lstatSync } from "node:fs";
 import { basename, join } from "node:path";
 import { AgentqError } from "../../errors.ts";
 import { absolutePath, withoutLinks } from "../../platform/fs/directory.ts";
+import { isInTree } from "../../store/names.ts";
 import { openV1Queue, type V1Queue } from "../../store/v1/adapter.ts";
 import { readBytes } from "../../store/v1/leftovers.ts";
 import { refuseStore } from "../../store/v2-marks.ts";
@@ -22,7 +23,7 @@ import type {
   QueueBackend,
   QueueCounts,
 } from "../contract.ts";
-import { checkMessageId, isInTree, quoted } from "../names.ts";
+import { checkMessageId, quoted } from "../names.ts";
 import { noDeadLetter, noQueue, realPlace } from "./shared.ts";
 import {
   below,

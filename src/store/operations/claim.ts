@@ -11,7 +11,7 @@ import {
 } from "../state/transaction.ts";
 import type { Claim, ClaimOptions, Json, Receipt, Reference } from "../types.ts";
 import { isReadFault } from "../payload.ts";
-import { freeFailedId, quarantineHeld } from "./finish.ts";
+import { quarantineHeld } from "./finish.ts";
 import { dueTime, promoteDue } from "../delays.ts";
 
 const MAX_OWNER_BYTES = 1024;
@@ -22,7 +22,7 @@ export async function claim(
   queue: string,
   options: ClaimOptions = {},
 ): Promise<Claim[]> {
-  const { id, count = 1 } = options;
+  const { id } = options;
   const ids = id === undefined ? options.ids : [id];
   assertQueueName(queue);
   ids?.forEach(assertId);
@@ -30,7 +30,7 @@ export async function claim(
   return await transact(context, (transaction) => {
     if (ids === undefined) {
       promoteDue(transaction, queue);
-      return takeOldest(transaction, queue, { ...options, count });
+      return takeOldest(transaction, queue, options);
     }
     return ids.flatMap((id) => {
       const { claimed, pending } = getSlot(transaction.state, queue, id);
@@ -75,19 +75,16 @@ export function takeOldest(
       }
       const reason = unfit?.(claim) ?? null;
       if (reason === null) claims.push(claim);
-      else quarantineUnfit(transaction, claim.receipt, reason);
+      else {
+        const held = heldReference(transaction.state, claim.receipt);
+        quarantineHeld(transaction, claim.receipt, held, { reason });
+      }
     }
     if (oldest.length < want) break;
   }
   const [fault] = passedOver.values();
   if (fault !== undefined && claims.length === 0 && !lenient) throw fault;
   return claims;
-}
-
-function quarantineUnfit(transaction: Transaction, receipt: Receipt, reason: string): void {
-  const { state } = transaction;
-  const held = heldReference(state, receipt);
-  quarantineHeld(transaction, receipt, held, freeFailedId(state, receipt.id), reason);
 }
 
 /** Replaces the owner note of all the claims, or of none. A function is called with each claim's current note. */

@@ -1,8 +1,8 @@
 /** Ends a claim by acknowledging the message, returning it to the queue or making it a dead letter. */
 import { AgentqError } from "../../errors.ts";
 import { eachMessage, heldReference, makeReceipt } from "../claims.ts";
-import { assertId, assertQueueName } from "../names.ts";
-import { getSlot, setFailed, setSlot, type StoreState } from "../state/state.ts";
+import { assertId, assertQueueName, freeFailedId } from "../names.ts";
+import { getSlot, setFailed, setSlot } from "../state/state.ts";
 import { type StoreContext, transact, type Transaction } from "../state/transaction.ts";
 import type { FailedEntry, MessageInfo, Receipt, Reference, ReturnOutcome } from "../types.ts";
 import { delayFields } from "../delays.ts";
@@ -138,19 +138,20 @@ export async function quarantine(
         },
       );
     }
-    return quarantineHeld(transaction, receipt, held, failedId, options.reason);
+    return quarantineHeld(transaction, receipt, held, { failedId, reason: options.reason });
   });
 }
 
-/** Quarantines one claim inside a transaction. `failedId` must be unused. With `untried`, the claim is no attempt. */
+/** Quarantines one claim inside a transaction. A given `failedId` must be unused. With `untried`, the claim is no attempt. */
 export function quarantineHeld(
   transaction: Transaction,
   receipt: Receipt,
   held: Reference,
-  failedId: string,
-  reason: string,
-  untried = false,
+  how: { failedId?: string; reason: string; untried?: boolean },
 ): FailedEntry {
+  const { reason, untried } = how;
+  const failedId = how.failedId ??
+    freeFailedId(receipt.id, (id) => transaction.state.failed.has(id));
   const record = {
     queue: receipt.queue,
     id: receipt.id,
@@ -166,15 +167,6 @@ export function quarantineHeld(
   setFailed(transaction.state, failedId, record);
   setSlot(transaction.state, receipt.queue, receipt.id, { claimed: null });
   return { failedId, ...record };
-}
-
-/** Returns `id` if it is unused, or else `id.N` for the first unused N, truncating `id` to keep the result valid. */
-export function freeFailedId(state: StoreState, id: string): string {
-  if (!state.failed.has(id)) return id;
-  for (let n = 2;; n++) {
-    const name = `${id.slice(0, 99 - String(n).length)}.${n}`;
-    if (!state.failed.has(name)) return name;
-  }
 }
 
 /** Truncates a long reason, such as a command's whole output, because every reason is stored in state.json. */

@@ -1,6 +1,6 @@
 /** Creates, lists, clears and removes queues. */
 import { AgentqError } from "../../errors.ts";
-import { assertQueueName } from "../names.ts";
+import { assertQueueName, isInTree } from "../names.ts";
 import { registerQueue, setSlot, type StoreState } from "../state/state.ts";
 import { readState } from "../inspect.ts";
 import { type StoreContext, transact, type Transaction } from "../state/transaction.ts";
@@ -21,7 +21,7 @@ export async function createQueue(context: StoreContext, queue: string): Promise
 /** Names of all queues, or of those at and below `prefix`, sorted. */
 export async function listQueues(context: StoreContext, prefix?: string): Promise<string[]> {
   const names = [...readState(context).queues.keys()];
-  return names.filter((name) => prefix === undefined || isAtOrBelow(name, prefix)).sort();
+  return names.filter((name) => prefix === undefined || isInTree(name, prefix)).sort();
 }
 
 /**
@@ -35,7 +35,7 @@ export async function removeQueue(
 ): Promise<RemovedQueues> {
   assertQueueName(queue);
   const isOne = (name: string) =>
-    name === queue || (options.tree === true && isAtOrBelow(name, queue));
+    name === queue || (options.tree === true && isInTree(name, queue));
   return await transact(context, (transaction) => {
     const { state } = transaction;
     const names = new Set<string>();
@@ -88,8 +88,4 @@ function drop(transaction: Transaction, queue: string, claimedToo: boolean, only
     }
   }
   return dropped;
-}
-
-function isAtOrBelow(name: string, prefix: string): boolean {
-  return name === prefix || name.startsWith(`${prefix}/`);
 }

@@ -125,16 +125,13 @@ export function parseFormat(text: string, path: string): StoreFormat {
   return { storeId, openModes: openModes === true };
 }
 
-interface StateDocument {
-  readonly storeId: string;
-  readonly revision: Revision;
-  readonly queues: unknown;
-  readonly failed: unknown;
-}
-
 /** Reads state.json. Errors as {@link parseFormat}. */
 export function parseState(text: string, path: string): StoreState {
-  const document = validated<StateDocument>(stateSchema, parseDocument(text, path), path);
+  const document = validated<z.infer<typeof stateSchema>>(
+    stateSchema,
+    parseDocument(text, path),
+    path,
+  );
   const state = emptyState(document.storeId);
   state.revision = document.revision;
   const seen: SeenTokens = { path, generations: new Set(), objects: new Set() };

@@ -4,7 +4,7 @@
  * A state may hold 10,000 slots, and every transaction rewrites it. Slots are therefore grouped into runs, and the JSON
  * of each run is cached until one of its slots changes.
  */
-import type { Reference, Revision, Slot } from "../types.ts";
+import type { FailedEntry, Reference, Revision, Slot } from "../types.ts";
 
 /** A group of a queue's slots with their cached JSON, which is null when out of date. */
 export interface SlotRun {
@@ -21,16 +21,7 @@ export interface QueueEntry {
   runs: SlotRun[];
 }
 
-export interface FailedRecord {
-  readonly queue: string;
-  readonly id: string;
-  readonly generation: string;
-  readonly object: string;
-  readonly reason: string;
-  readonly attempts?: number;
-  readonly encoding?: string;
-  readonly deliveries?: number;
-}
+export type FailedRecord = Omit<FailedEntry, "failedId">;
 
 export interface StoreState {
   readonly storeId: string;

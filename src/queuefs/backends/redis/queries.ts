@@ -1,7 +1,8 @@
 /** Read-only queries: listings, counts and completion. Each takes one request. */
 import { AgentqError } from "../../../errors.ts";
+import { isInTree } from "../../../store/names.ts";
 import type { QueueBackend, QueueCounts, UnackedMessage } from "../../contract.ts";
-import { checkQueueName, isInTree, quoted } from "../../names.ts";
+import { checkQueueName, quoted } from "../../names.ts";
 import { decodeEnvelope } from "../../payload.ts";
 import type { RedisAddress } from "./address.ts";
 import { type Argument, callHead } from "./call.ts";
