@@ -120,7 +120,8 @@ export function bytesToKnow(pieces: readonly Uint8Array[]): Uint8Array {
  * in the first bytes, and an in-place edit by another program changes the ctime.
  */
 function isKnown(known: KnownState, read: AdmittedFile, large: boolean): boolean {
-  return equalBytes(known.bytes, read.bytes) && (!large || isAlike(read.stat, known.stateFile));
+  return Buffer.compare(known.bytes, read.bytes) === 0 &&
+    (!large || isAlike(read.stat, known.stateFile));
 }
 
 /** Validates format.json. The file never changes, so after the first read an lstat is enough. */
@@ -194,8 +195,3 @@ export function decode(bytes: Uint8Array): string {
 }
 
 const STRICT_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
-function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length &&
-    Buffer.compare(a, b) === 0;
-}

@@ -1,5 +1,4 @@
 /** A store's platform, limits and waiting policy. Tests can replace the platform. */
-import { Buffer } from "node:buffer";
 import { nodeFiles } from "../platform/fs/files.ts";
 import { randomBytes } from "../platform/hash.ts";
 import { hostProbe, processIdentity } from "../platform/process/host.ts";
@@ -26,16 +25,8 @@ export function storePlatform(options: StoreOptions): StorePlatform {
   };
 }
 
-const TOKEN_BYTES = 16;
-let pool = new Uint8Array();
-
-/** Returns 128 random bits in hexadecimal. They are drawn in bulk because a transaction needs several tokens. */
-function randomToken(): string {
-  if (pool.length < TOKEN_BYTES) pool = randomBytes(TOKEN_BYTES * 64);
-  const token = Buffer.from(pool.subarray(0, TOKEN_BYTES)).toString("hex");
-  pool = pool.subarray(TOKEN_BYTES);
-  return token;
-}
+/** Returns 128 random bits in hexadecimal. */
+const randomToken = (): string => randomBytes(16).toString("hex");
 
 export function storeWait(root: string, options: StoreOptions): LockWait {
   return {

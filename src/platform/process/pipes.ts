@@ -7,7 +7,7 @@
  * Sockets are the fallback where mkfifo is missing or the file system has no FIFOs. macOS always gets sockets:
  * its kqueue does not report the end of a FIFO, and its /dev/stderr duplicates any kind of descriptor (fd(4)).
  */
-import { closeSync, constants, openSync, rmSync, writeSync } from "node:fs";
+import { closeSync, constants, openSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import type { Readable } from "node:stream";
 import { setImmediate } from "node:timers";
@@ -167,12 +167,7 @@ export function inputFile(bytes: Uint8Array): number | null {
   try {
     directory = temporaryDirectory(nodeOs().tmpdir(), "agentq-input-");
     const path = join(directory, "input");
-    const fd = openSync(path, "wx", 0o600);
-    try {
-      for (let at = 0; at < bytes.length;) at += writeSync(fd, bytes, at);
-    } finally {
-      closeSync(fd);
-    }
+    writeFileSync(path, bytes, { flag: "wx", mode: 0o600 });
     return openSync(path, O_RDONLY);
   } catch {
     return null;

@@ -6,10 +6,11 @@
  * such an announcement is not flocked, its process is dead or has not started to create the lock. A process that finds
  * its announcement removed, or held by an observer, makes a new one.
  */
+import { Buffer } from "node:buffer";
 import { dirname, join } from "node:path";
 import { errnoOf, ioError, withIoError } from "../../platform/fs/durable.ts";
 import { sameFile } from "../../platform/fs/files.ts";
-import { createHash } from "../../platform/hash.ts";
+import { hash } from "../../platform/hash.ts";
 import type { Liveness, ProcessIdentity } from "../../platform/process/host.ts";
 import { bootOfLock, livenessOfHolder } from "../../platform/process/proof.ts";
 import { lstatOrNull } from "../admit.ts";
@@ -53,15 +54,9 @@ const HALF = 16;
 
 /** The token for a flocked announcement. Its second half is a hash of the file system type and the boot ID, if any. */
 export function lockedToken(token: string, fileSystem: number, bootId: string | null): string {
-  const key = `${fileSystem} ${bootOfLock(bootId)}`;
-  if (lastTag?.key !== key) {
-    const tag = createHash("sha256").update(`flock ${key}`).digest("hex").slice(0, HALF);
-    lastTag = { key, tag };
-  }
-  return token.slice(0, HALF) + lastTag.tag;
+  const tag = hash("sha256", `flock ${fileSystem} ${bootOfLock(bootId)}`).slice(0, HALF);
+  return token.slice(0, HALF) + tag;
 }
-
-let lastTag: { readonly key: string; readonly tag: string } | undefined;
 
 /** Whether the announcement belongs to the lock with this token. */
 export function isOfToken(announcement: Announcement, token: string): boolean {
@@ -114,22 +109,13 @@ function byLock(
 
 /** The path of the announcement for a process that takes the lock at `path`. */
 export function announcementPath(path: string, token: string, identity: ProcessIdentity): string {
-  let suffix = suffixes.get(identity);
-  if (suffix === undefined) {
-    const start = base64url(identity.startTime ?? "");
-    suffix = `${identity.pid}.${start}.${kernelHash(identity)}`;
-    suffixes.set(identity, suffix);
-  }
-  return `${path}.${token}.${suffix}`;
+  const start = Buffer.from(identity.startTime ?? "").toString("base64url");
+  return `${path}.${token}.${identity.pid}.${start}.${kernelHash(identity)}`;
 }
-
-const suffixes = new WeakMap<ProcessIdentity, string>();
 
 /** Parses an announcement's name. Its boot ID and pid namespace are hashed, so they are known only if they are ours. */
 function announcedIdentity(match: RegExpExecArray, ours: ProcessIdentity): ProcessIdentity {
-  const start = new TextDecoder().decode(
-    Uint8Array.from(atob(match[4]!.replaceAll("-", "+").replaceAll("_", "/")), toByte),
-  );
+  const start = Buffer.from(match[4]!, "base64url").toString();
   const known = match[5] === kernelHash(ours);
   return {
     pid: Number(match[3]),
@@ -140,23 +126,6 @@ function announcedIdentity(match: RegExpExecArray, ours: ProcessIdentity): Proce
   };
 }
 
-function kernelHash(identity: ProcessIdentity): string {
-  let hash = kernelHashes.get(identity);
-  if (hash === undefined) {
-    const kernel = JSON.stringify([identity.bootId, identity.pidNamespace]);
-    hash = createHash("sha256").update(kernel).digest("hex").slice(0, 16);
-    kernelHashes.set(identity, hash);
-  }
-  return hash;
-}
-
-const kernelHashes = new WeakMap<ProcessIdentity, string>();
-
-function base64url(text: string): string {
-  const binary = String.fromCharCode(...new TextEncoder().encode(text));
-  return btoa(binary).replaceAll("+", "-").replaceAll("/", "_").replaceAll("=", "");
-}
-
-function toByte(char: string): number {
-  return char.charCodeAt(0);
+function kernelHash({ bootId, pidNamespace }: ProcessIdentity): string {
+  return hash("sha256", JSON.stringify([bootId, pidNamespace])).slice(0, 16);
 }

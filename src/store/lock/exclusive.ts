@@ -17,6 +17,7 @@
  * lock's token. Tokens are never reused, so when two processes prove the same owner dead, the slower one cannot remove
  * a lock that a third process has taken in the meantime.
  */
+import { Buffer } from "node:buffer";
 import { dirname } from "node:path";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
@@ -170,14 +171,10 @@ function release(platform: StorePlatform, held: ExclusiveFile): void {
     assertHeld(platform, held);
     const content = files.readAll(held.fd, held.content.length, MAX_LOCK_BYTES);
     // If another program has rewritten the file in place, leave it alone.
-    if (equalBytes(content, held.content)) files.unlink("lock.release", held.path);
+    if (Buffer.compare(content, held.content) === 0) files.unlink("lock.release", held.path);
   } catch (error) {
     // A lost lock needs no removal.
     if (!isAgentqError(error, "lock-lost")) throw ioError("release", held.path, error);
   }
   files.close(held.fd);
-}
-
-function equalBytes(a: Uint8Array, b: Uint8Array): boolean {
-  return a.length === b.length && a.every((byte, index) => byte === b[index]);
 }
