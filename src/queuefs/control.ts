@@ -14,11 +14,12 @@
  */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../errors.ts";
+import { textOf } from "../platform/utf8.ts";
 import { ackOrThrow, noQueue } from "./backends/shared.ts";
 import type { QueueBackend } from "./contract.ts";
 import { checkQueueName, CONTROL_NAMES, type ControlName, isControlName, quoted } from "./names.ts";
 import { callerOwner } from "./owner.ts";
-import { messageDocument, textOf } from "./payload.ts";
+import { messageDocument } from "./payload.ts";
 
 export interface FileInfo {
   readonly name: string;

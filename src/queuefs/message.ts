@@ -1,9 +1,9 @@
 /** Builds the messages that backends return, so that payloads have one type everywhere. */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../errors.ts";
+import { textOf } from "../platform/utf8.ts";
 import type { Delivery, Job, ReadableMessage } from "./contract.ts";
 import { quoted } from "./names.ts";
-import { textOf } from "./payload.ts";
 
 /** Views bytes as a Buffer without copying them. */
 export function asBuffer(data: Uint8Array): Buffer {

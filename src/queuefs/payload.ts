@@ -8,17 +8,7 @@
 import { Buffer } from "node:buffer";
 import * as z from "zod/mini";
 import { AgentqError } from "../errors.ts";
-
-const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
-/** Decodes UTF-8, keeping a byte order mark. Returns null if the bytes are not valid UTF-8. */
-export function textOf(data: Uint8Array): string | null {
-  try {
-    return decoder.decode(data);
-  } catch {
-    return null;
-  }
-}
+import { textOf } from "../platform/utf8.ts";
 
 /** Encodes text as UTF-8. Throws `payload-invalid` for lone surrogates, which cannot be encoded. */
 export function bytesOf(text: string): Uint8Array {

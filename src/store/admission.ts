@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { AgentqError, isAgentqError } from "../errors.ts";
 import { syncDirectoryAt } from "../platform/fs/durable.ts";
 import type { FileStat } from "../platform/fs/files.ts";
+import { textOf } from "../platform/utf8.ts";
 import {
   type AdmissionPolicy,
   admitDirectory,
@@ -186,12 +187,6 @@ function storeThere({ paths, policy, limits, platform: { files } }: StoreContext
 
 /** Decodes strict UTF-8. Invalid input gives text that the parser rejects. */
 export function decode(bytes: Uint8Array): string {
-  try {
-    return STRICT_UTF8.decode(bytes);
-  } catch {
-    // This is not valid JSON, so the parser reports the file as malformed.
-    return "\ufffd";
-  }
+  // This is not valid JSON, so the parser reports the file as malformed.
+  return textOf(bytes) ?? "\ufffd";
 }
-
-const STRICT_UTF8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });

@@ -9,6 +9,7 @@
  */
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../errors.ts";
+import { textOf } from "../platform/utf8.ts";
 
 export const ENCODINGS = ["text", "base64"] as const;
 
@@ -25,16 +26,10 @@ export function assertEncoding(encoding: string | undefined): void {
 /** The decoded payload, or the reason why it cannot be decoded. */
 export type DecodedPayload = { readonly data: Uint8Array } | { readonly problem: string };
 
-const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
-
 /** Decodes a stored payload to the bytes that were enqueued. Never throws. */
 export function decodePayload(bytes: Uint8Array, encoding: string | null): DecodedPayload {
-  let text: string;
-  try {
-    text = utf8.decode(bytes);
-  } catch {
-    return { problem: "the payload is not UTF-8" };
-  }
+  const text = textOf(bytes);
+  if (text === null) return { problem: "the payload is not UTF-8" };
   let json: unknown;
   try {
     json = JSON.parse(text);

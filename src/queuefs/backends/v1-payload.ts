@@ -5,9 +5,10 @@
  */
 import { Buffer } from "node:buffer";
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { textOf } from "../../platform/utf8.ts";
 import type { Json } from "../../store/mod.ts";
 import { MAX_FILE_BYTES, type MessageFiles, readBytes } from "../../store/v1/leftovers.ts";
-import { bytesOf, textOf } from "../payload.ts";
+import { bytesOf } from "../payload.ts";
 
 /** Throws `payload-invalid`, `limit-exceeded`. */
 export function toV1Payload(data: Uint8Array): Json {

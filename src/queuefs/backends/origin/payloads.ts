@@ -3,8 +3,8 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
+import { textOf } from "../../../platform/utf8.ts";
 import type { NewMessage } from "../../contract.ts";
-import { textOf } from "../../payload.ts";
 
 export type Payload = { readonly text: string } | { readonly base64: string };
 

@@ -1,8 +1,9 @@
 /** Decodes script replies, and encodes receipts as script arguments. */
 import * as z from "zod/mini";
+import { textOf } from "../../../platform/utf8.ts";
 import type { DeadLetter, Delivery, Receipt, Settlement } from "../../contract.ts";
 import { callerPrefix } from "../../owner.ts";
-import { decodeEnvelope, textOf } from "../../payload.ts";
+import { decodeEnvelope } from "../../payload.ts";
 import type { Argument } from "./call.ts";
 import { ofOtherType } from "./faults.ts";
 import { asBuffer, toMessage } from "../../message.ts";

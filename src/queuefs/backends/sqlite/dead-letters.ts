@@ -1,8 +1,9 @@
 /** Dead letters. They have their own table, so that other programs never see them. */
 import { Buffer } from "node:buffer";
+import { textOf } from "../../../platform/utf8.ts";
 import { freeFailedId } from "../../../store/names.ts";
 import type { DeadLetter } from "../../contract.ts";
-import { decodeEnvelope, encodeEnvelope, textOf } from "../../payload.ts";
+import { decodeEnvelope, encodeEnvelope } from "../../payload.ts";
 import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
 import type { Database } from "./database.ts";
 

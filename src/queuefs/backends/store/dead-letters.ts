@@ -1,9 +1,9 @@
 /** Dead letters, kept in the store's failed index. All queues of a store share one namespace for them. */
 import { isAgentqError } from "../../../errors.ts";
+import { textOf } from "../../../platform/utf8.ts";
 import type { ShownFailed, Store } from "../../../store/mod.ts";
 import type { DeadLetter, DeadLetters } from "../../contract.ts";
 import { checkQueueName } from "../../names.ts";
-import { textOf } from "../../payload.ts";
 import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
 import { fromClaim } from "./payload.ts";
 

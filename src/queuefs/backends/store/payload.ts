@@ -3,11 +3,11 @@
  * string, and its reference records the encoding.
  */
 import { Buffer } from "node:buffer";
+import { textOf } from "../../../platform/utf8.ts";
 import { decodePayload } from "../../../store/encoding.ts";
 import type { Claim, PreparedPayload } from "../../../store/mod.ts";
 import { preparedPayload } from "../../../store/payload.ts";
 import { isAgentqError } from "../../../errors.ts";
-import { textOf } from "../../payload.ts";
 import type { Decoded } from "../../payload.ts";
 import { asBuffer } from "../../message.ts";
 
