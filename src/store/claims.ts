@@ -1,32 +1,8 @@
 /** Converts between claims and receipts, and checks that a caller still holds its claim. */
-import * as z from "zod/mini";
 import { AgentqError } from "../errors.ts";
 import { assertId, assertQueueName } from "./names.ts";
 import { getSlot, type StoreState } from "./state/state.ts";
 import type { Claim, Json, MessageInfo, Receipt, Reference, Revision } from "./types.ts";
-
-const receiptSchema = z.object({
-  storeId: z.string(),
-  queue: z.string(),
-  id: z.string(),
-  generation: z.string(),
-  object: z.string(),
-  revision: z.string(),
-  delivery: z.optional(z.int()),
-});
-
-/**
- * Validates a receipt that was saved outside the store, for example in a JSON file.
- * @throws `payload-invalid`
- */
-export function parseReceipt(value: unknown): Receipt {
-  const parsed = receiptSchema.safeParse(value);
-  if (!parsed.success) {
-    throw new AgentqError("payload-invalid", "the value is not a v2 store receipt");
-  }
-  const { delivery, ...receipt } = parsed.data;
-  return delivery === undefined ? receipt : { ...receipt, delivery };
-}
 
 export function makeReceipt(
   storeId: string,

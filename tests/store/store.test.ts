@@ -3,7 +3,6 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import fc from "fast-check";
-import { parseReceipt } from "../../src/store/claims.ts";
 import { initStore, openStore, type Store } from "../../src/store/mod.ts";
 import { isPortableSegment, isQueueName } from "../../src/store/names.ts";
 import { preparedPayload } from "../../src/store/payload.ts";
@@ -231,13 +230,12 @@ describe("a generation", () => {
     const store = await newStore();
     await store.enqueue("jobs", "a", 1);
     const { receipt } = await claimOne(store);
-    const kept = parseReceipt(JSON.parse(JSON.stringify(receipt)));
+    const kept = JSON.parse(JSON.stringify(receipt));
     const other = await newStore();
     await other.enqueue("jobs", "a", 1);
     await other.claim("jobs");
     await assert.rejects(other.ack(kept), { code: "store-id-mismatch" });
     await store.ack(kept);
-    assert.throws(() => parseReceipt({ queue: 1 }), { code: "payload-invalid" });
   });
 });
 
