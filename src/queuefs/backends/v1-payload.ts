@@ -7,6 +7,7 @@ import { Buffer } from "node:buffer";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import { textOf } from "../../platform/utf8.ts";
 import type { Json } from "../../store/mod.ts";
+import { duplicateName, endOfString } from "../../store/state/duplicates.ts";
 import { MAX_FILE_BYTES, type MessageFiles, readBytes } from "../../store/v1/leftovers.ts";
 import { bytesOf } from "../payload.ts";
 
@@ -60,7 +61,7 @@ function valueOf(text: string): Json {
   // Store a JSON string literal as text. Otherwise it would be read back without its quotes.
   if (typeof value === "string") return text;
   // Parsing keeps only the last of two duplicate keys.
-  if (membersIn(text) !== membersIn(jsonOf(value))) {
+  if (duplicateName(text) !== null) {
     throw notKept("v1 queues store JSON, and this payload has an object with a duplicate key");
   }
   for (const number of numbersIn(text)) {
@@ -79,28 +80,12 @@ function notKept(message: string): AgentqError {
   });
 }
 
-/** Finds the end of the JSON string that starts at `at`. A regex would overflow its stack on long strings. */
-function stringEnd(text: string, at: number): number {
-  for (at++; text[at] !== '"'; at++) if (text[at] === "\\") at++;
-  return at;
-}
-
-/** Counts the members of all objects in a JSON text. */
-function membersIn(text: string): number {
-  let count = 0;
-  for (let at = 0; at < text.length; at++) {
-    if (text[at] === '"') at = stringEnd(text, at);
-    else if (text[at] === ":") count++;
-  }
-  return count;
-}
-
 /** Yields the number literals of a JSON text, exactly as written. */
 function* numbersIn(text: string): Generator<string> {
   const number = /-?\d[\d.eE+-]*/y;
   for (let at = 0; at < text.length; at++) {
     if (text[at] === '"') {
-      at = stringEnd(text, at);
+      at = endOfString(text, at) - 1;
       continue;
     }
     number.lastIndex = at;

@@ -38,7 +38,8 @@ export function occurrences(text: string, part: string): number {
   return count;
 }
 
-function endOfString(json: string, start: number): number {
+/** Returns the index after the string that begins at `start`. A regex would overflow its stack on long strings. */
+export function endOfString(json: string, start: number): number {
   let at = start + 1;
   for (; json[at] !== '"'; at++) if (json[at] === "\\") at++;
   return at + 1;

@@ -1,10 +1,10 @@
 /** Identifies the files in a directory that belong to a v1 queue, so that other files are not taken for messages. */
-import { type Dirent, lstatSync, readdirSync } from "node:fs";
+import { type Dirent, readdirSync } from "node:fs";
 import { join } from "node:path";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { nodeFiles } from "../../platform/fs/files.ts";
 import { FILE_MODE } from "../layout.ts";
-import { FAILED, isWrittenByV1, MANIFEST, TEMPORARY } from "./detect.ts";
+import { FAILED, isPrivate, isWrittenByV1, MANIFEST, TEMPORARY } from "./detect.ts";
 
 export const MESSAGE = /\.(?:json|processing|delivered)$/;
 /** The names of fs-safe's internal files. */
@@ -24,7 +24,7 @@ export interface V1Contents {
  * has v1's permissions, they all belong to the queue. If it holds other files too, only those written by v1 do.
  */
 export function v1Contents(directory: string): V1Contents {
-  const entries = list(directory);
+  const entries = entriesOf(directory);
   const byV1 = (name: string) => isWrittenByV1(nodeFiles, join(directory, name));
   const candidates: string[] = [];
   const foreign: string[] = [];
@@ -34,7 +34,7 @@ export function v1Contents(directory: string): V1Contents {
     if (OWN.test(name)) own = true;
     else if (TEMPORARY.test(name)) continue;
     else if (entry.isDirectory()) {
-      if (name === FAILED && modeOf(join(directory, name), 0o077) === 0) own = true;
+      if (name === FAILED && isPrivate(nodeFiles, join(directory, name))) own = true;
       if (name.startsWith(".")) foreign.push(name);
     } else if (!MESSAGE.test(name) || name.startsWith(".")) foreign.push(name);
     else if (MANIFEST.test(name) && !byV1(name)) foreign.push(name);
@@ -53,7 +53,8 @@ export function v1Contents(directory: string): V1Contents {
   };
 }
 
-function list(directory: string): Dirent[] {
+/** Lists a directory, which may be missing. */
+export function entriesOf(directory: string): Dirent[] {
   try {
     return readdirSync(directory, { withFileTypes: true });
   } catch (error) {
@@ -62,15 +63,7 @@ function list(directory: string): Dirent[] {
   }
 }
 
-/** The path's permission bits within `mask`, or null if it does not exist. */
-function modeOf(path: string, mask: number): number | null {
-  if (!nodeFiles.hasModes) return 0;
-  const stat = lstatSync(path, { throwIfNoEntry: false });
-  return stat === undefined ? null : stat.mode & mask;
-}
-
 function isPrivateFile(path: string): boolean {
-  const stat = lstatSync(path, { throwIfNoEntry: false });
-  return stat !== undefined && stat.isFile() &&
-    (!nodeFiles.hasModes || (stat.mode & 0o777) === FILE_MODE);
+  const stat = nodeFiles.lstat(path);
+  return stat?.kind === "file" && (!nodeFiles.hasModes || stat.mode === FILE_MODE);
 }

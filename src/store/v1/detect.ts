@@ -121,7 +121,7 @@ export function isWrittenByV1(files: FileSystem<StoreSite>, path: string): boole
 const MAX_READ_BYTES = 1024 * 1024;
 const LINE_FEED = 10;
 
-function isPrivate(files: FileSystem<StoreSite>, path: string): boolean {
+export function isPrivate(files: FileSystem<StoreSite>, path: string): boolean {
   return !files.hasModes || ((stat(files, path)?.mode ?? 0o777) & 0o077) === 0;
 }
 

@@ -1,8 +1,7 @@
 /** Lists a v1 queue's messages by their file names, without locking or changing anything. */
-import { lstatSync, readdirSync } from "node:fs";
+import { lstatSync } from "node:fs";
 import { join } from "node:path";
-import { errnoOf, ioError } from "../../platform/fs/durable.ts";
-import { v1Contents } from "./contents.ts";
+import { entriesOf, v1Contents } from "./contents.ts";
 import { isSame, lookAt, messageFiles } from "./leftovers.ts";
 
 export interface V1Counts {
@@ -67,18 +66,9 @@ export function v1Listing(
     pending,
     processing: () => listed().processing,
     failed: () =>
-      names(failedDir).filter((name) => name.endsWith(".json"))
+      entriesOf(failedDir).map(({ name }) => name).filter((name) => name.endsWith(".json"))
         .map((name) => name.slice(0, -".json".length)),
   };
-}
-
-function names(directory: string): string[] {
-  try {
-    return readdirSync(directory);
-  } catch (error) {
-    if (errnoOf(error) === "ENOENT") return [];
-    throw ioError("list", directory, error);
-  }
 }
 
 /** The file's mtime in nanoseconds, used only to order pending messages. */
