@@ -24,6 +24,7 @@ import type {
   QueueCounts,
 } from "../contract.ts";
 import { checkMessageId, quoted } from "../names.ts";
+import { settlingCalls } from "./derived.ts";
 import { noDeadLetter, noQueue, realPlace } from "./shared.ts";
 import {
   below,
@@ -190,11 +191,8 @@ export function v1Backend(
       const settlements = await settle(await open(name), endings);
       return { settlements, deliveries: await dequeue(name, options) };
     },
-    ack: async (name, receipts) =>
-      settle(await open(name), receipts.map((receipt) => ({ how: "ack", receipt }))),
+    ...settlingCalls(async (name, endings) => settle(await open(name), endings)),
     requeue: noWayBack,
-    fail: async (name, receipts) =>
-      settle(await open(name), receipts.map((receipt) => ({ how: "fail", receipt }))),
     renew: cannot("renew a lease, because they have no leases"),
     peek: async (name, options) => {
       const queue = await open(name);

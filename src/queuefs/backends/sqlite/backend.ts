@@ -4,10 +4,11 @@
 import { absolutePath } from "../../../platform/fs/directory.ts";
 import { type LeaseClock, systemClock } from "../../clock.ts";
 import type { QueueBackend } from "../../contract.ts";
-import { registerMultiQueue } from "../../multi-queue.ts";
+import { type MultiQueue, registerMultiQueue } from "../../multi-queue.ts";
 import { checkQueueName } from "../../names.ts";
 import { recoverWatching } from "../../watch.ts";
-import { dueAfter, noQueue, realPlace } from "../shared.ts";
+import { dequeuingCalls, settlingCalls } from "../derived.ts";
+import { noQueue, realPlace } from "../shared.ts";
 import { openDatabase, type SqliteOptions } from "./database.ts";
 import { countFailed, listFailed, pruneFailed, retryFailed, showFailed } from "./dead-letters.ts";
 import { cancel, enqueue } from "./enqueue.ts";
@@ -37,6 +38,11 @@ export function sqliteBackend(
   const known = (queue: string) => {
     db.run(() => look.requireQueue(db, name(queue)));
     return queue;
+  };
+
+  const settleAndDequeue: MultiQueue["settleAndDequeue"] = async (steps, options) => {
+    for (const { queue } of steps) name(queue);
+    return take.settleAndDequeue(db, steps, options, clock);
   };
 
   const backend = withArgumentChecks({
@@ -69,18 +75,15 @@ export function sqliteBackend(
       const at = messages.some(({ delayMs }) => delayMs) ? clock().wall : Date.now();
       return enqueue(db, name(queue), messages, at);
     },
-    dequeue: async (queue, { count = 1, ...options }) =>
-      take.dequeue(db, name(queue), { ...options, count }, clock),
-    settleAndDequeue: async (queue, endings, { count = 1, ...options }) =>
-      take.settleAndDequeue(db, name(queue), endings, { ...options, count }, clock),
-    ack: async (queue, receipts) => settle.ack(db, name(queue), receipts),
-    requeue: async (queue, receipts, { counted = true, delayMs } = {}) =>
-      settle.requeue(db, name(queue), receipts, counted, dueAfter(delayMs, clock().wall)),
-    fail: async (queue, receipts, reason) =>
+    ...dequeuingCalls(settleAndDequeue),
+    ...settlingCalls(async (queue, endings) =>
       db.write(() => {
         known(queue);
-        return receipts.map((receipt) => settle.failOne(db, queue, receipt, reason));
-      }),
+        return endings.map((ending) => settle.end(db, queue, ending, () => clock().wall));
+      })
+    ),
+    // A single ack needs only one statement.
+    ack: async (queue, receipts) => settle.ack(db, name(queue), receipts),
     renew: async (queue, receipts, leaseMs) =>
       settle.renew(db, name(queue), receipts, leaseMs, clock),
     peek: async (queue, options) => look.peek(db, name(queue), clock().wall, options),
@@ -118,8 +121,5 @@ export function sqliteBackend(
     },
     close: async () => db.close(),
   });
-  return registerMultiQueue(backend, {
-    settleAndDequeue: async (steps, options) =>
-      take.settleAndDequeueSeveral(db, steps, options, clock),
-  });
+  return registerMultiQueue(backend, { settleAndDequeue });
 }

@@ -8,25 +8,19 @@ import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
 import type { Database } from "./database.ts";
 
 /**
- * Moves a row from processing to the dead letters. Call it inside a write transaction. Returns false if the delivery is
- * not current. With `untried`, the last delivery does not count as an attempt.
+ * Moves a row from processing to the dead letters. Call it inside a write transaction. With `untried`, the last
+ * delivery does not count as an attempt.
  */
 export function bury(
   db: Database,
   row: number,
-  current: { delivery: number; owner: string } | null,
   reason: string,
   at: number,
   untried = false,
-): boolean {
-  const message = db.sql(
-    `SELECT queue_name, message_id, status, agentq_delivery AS delivery, agentq_owner AS owner
-     FROM queue_messages WHERE id = ?1`,
-  ).get(row);
-  if (message === undefined || message.status !== "processing") return false;
-  if (
-    current && (message.delivery !== current.delivery || message.owner !== current.owner)
-  ) return false;
+): void {
+  const message = db.sql("SELECT queue_name, message_id FROM queue_messages WHERE id = ?1").get(
+    row,
+  )!;
   const taken = (failedId: string) =>
     db.sql("SELECT 1 FROM agentq_failed WHERE queue_name = ?1 AND failed_id = ?2").get(
       message.queue_name as string,
@@ -39,7 +33,6 @@ export function bury(
      FROM queue_messages WHERE id = ?1`,
   ).run(row, failedId, reason.toWellFormed(), at, untried ? 0 : 1);
   db.sql("DELETE FROM queue_messages WHERE id = ?1").run(row);
-  return true;
 }
 
 const SELECT = `SELECT id, queue_name, failed_id, message_id, CAST(data AS BLOB) AS data,

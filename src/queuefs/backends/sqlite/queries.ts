@@ -115,7 +115,7 @@ const PEEK_DUE = `SELECT message_id, CAST(data AS BLOB) AS data ${DUE_ROWS} LIMI
 export function peek(
   db: Database,
   queue: string,
-  now: number = Date.now(),
+  now: number,
   options?: PeekOptions,
 ): Message | null {
   return db.run(() => {

@@ -14,12 +14,23 @@ export function end(
   db: Database,
   queue: string,
   ending: Ending,
-  now: () => number = Date.now,
+  now: () => number,
 ): Settlement {
   const { how, receipt } = ending;
   if (how === "ack") return ackOne(db, queue, receipt);
-  if (how === "fail") return failOne(db, queue, receipt, ending.reason, ending.untried);
-  return requeueOne(db, queue, receipt, how === "requeue", dueAfter(ending.delayMs, now()));
+  const row = findCurrent(db, queue, receipt);
+  if (row === null) return "stale";
+  if (how === "fail") {
+    bury(db, row, ending.reason, Date.now(), ending.untried);
+    return "done";
+  }
+  if (db.sql(SUPERSEDED).get(row) !== undefined) {
+    db.sql(DROP).run(row);
+    return "superseded";
+  }
+  if (how === "requeue") moveToBack(db, row, 1, dueAfter(ending.delayMs, now()));
+  else db.sql(RELEASE).run(row, 0);
+  return "done";
 }
 
 /** Conditions that select the row of a current delivery, by its lease or by its owner. */
@@ -73,18 +84,6 @@ function ackOne(db: Database, queue: string, receipt: Receipt): Settlement {
   return statementFor(db, ACK, receipt).run(...values).changes === 0 ? "stale" : "done";
 }
 
-/** Moves one delivery to the dead letters. Call it inside a write transaction. */
-export function failOne(
-  db: Database,
-  queue: string,
-  receipt: Receipt,
-  reason: string,
-  untried = false,
-): Settlement {
-  const row = findCurrent(db, queue, receipt);
-  return row !== null && bury(db, row, null, reason, Date.now(), untried) ? "done" : "stale";
-}
-
 /** Renews leases in one transaction. They restart when the lock is acquired, so waiting does not shorten them. */
 export function renew(
   db: Database,
@@ -124,34 +123,3 @@ export const SUPERSEDED = `SELECT 1 FROM queue_messages AS n INDEXED BY idx_queu
   JOIN queue_messages AS o ON o.id = ?1
   WHERE n.queue_name = o.queue_name AND n.message_id = o.message_id
     AND (n.status = 'pending' OR n.status = 'delayed' AND n.id > o.id) LIMIT 1`;
-
-export function requeue(
-  db: Database,
-  queue: string,
-  receipts: readonly Receipt[],
-  counted: boolean,
-  due: number | null = null,
-): Settlement[] {
-  return db.write(() => {
-    requireQueue(db, queue);
-    return receipts.map((receipt) => requeueOne(db, queue, receipt, counted, due));
-  });
-}
-
-function requeueOne(
-  db: Database,
-  queue: string,
-  receipt: Receipt,
-  counted: boolean,
-  due: number | null,
-): Settlement {
-  const row = findCurrent(db, queue, receipt);
-  if (row === null) return "stale";
-  if (db.sql(SUPERSEDED).get(row) !== undefined) {
-    db.sql(DROP).run(row);
-    return "superseded";
-  }
-  if (counted) moveToBack(db, row, 1, due);
-  else db.sql(RELEASE).run(row, 0);
-  return "done";
-}

@@ -16,7 +16,7 @@ import { dueAfter } from "../shared.ts";
 export function settling(
   store: Store,
   requireQueue: (queue: string) => Promise<string>,
-  now: () => number = Date.now,
+  now: () => number,
 ) {
   /** In one commit, settles the current deliveries, reports the others as `stale`, and claims more. */
   const finish = async (
