@@ -170,62 +170,39 @@ function isTls(error: Error): boolean {
 
 /** Builds the error for a failed connection attempt. */
 export function connectFault(error: Error | null, label: string, timeoutMs: number): AgentqError {
-  const mistake = error === null ? null : mistakeOf(error, label);
+  const fault = (code: ErrorCode, why: string, hint?: string): AgentqError =>
+    new AgentqError(code, `${label}: ${why}`, { cause: error ?? undefined, hint });
+  if (error === null) return fault("backend-unreachable", `no connection within ${timeoutMs} ms`);
+  const mistake = mistakeOf(error, label);
   if (mistake !== null) return mistake;
-  const refusal = error === null ? null : clientCertificateRefusal(error);
+  const refusal = clientCertificateRefusal(error);
   if (refusal !== null) {
-    return new AgentqError("backend-denied", `${label}: the TLS handshake failed: ${refusal}`, {
-      cause: error,
-      hint: "Set the client certificate and its key with ?cert=FILE&key=FILE.",
-    });
+    const hint = "Set the client certificate and its key with ?cert=FILE&key=FILE.";
+    return fault("backend-denied", `the TLS handshake failed: ${refusal}`, hint);
   }
-  if (error !== null && isTls(error)) {
-    return new AgentqError(
-      "backend-denied",
-      `${label}: the TLS certificate was not accepted: ${error.message}`,
-      {
-        cause: error,
-        hint:
-          "Check the server's name and certificate, or set its certificate authority with ?ca=FILE.",
-      },
-    );
+  if (isTls(error)) {
+    const hint =
+      "Check the server's name and certificate, or set its certificate authority with ?ca=FILE.";
+    return fault("backend-denied", `the TLS certificate was not accepted: ${error.message}`, hint);
   }
-  if (error !== null && isDenied(error)) {
-    return new AgentqError("backend-denied", `${label}: ${firstLine(error)}`, {
-      cause: error,
-      ...(error.message.includes(SENTINEL_ERROR)
-        ? {
-          hint: "The sentinels have their own password. Set it in AGENTQ_REDIS_SENTINEL_PASSWORD.",
-        }
-        : hintOf(error)),
-    });
+  const why = firstLine(error);
+  if (isDenied(error)) {
+    const hint = error.message.includes(SENTINEL_ERROR)
+      ? "The sentinels have their own password. Set it in AGENTQ_REDIS_SENTINEL_PASSWORD."
+      : hintOf(error);
+    return fault("backend-denied", why, hint);
   }
-  if (error !== null && BUSY.words.test(error.message)) {
-    return new AgentqError("backend-busy", `${label}: ${firstLine(error)}`, {
-      cause: error,
-      hint: BUSY.hint,
-    });
-  }
-  const why = error === null ? `no connection within ${timeoutMs} ms` : firstLine(error);
-  const cut = error !== null && /ECONNRESET|EPIPE|clos/i.test(why);
-  return new AgentqError("backend-unreachable", `${label}: ${why}`, {
-    cause: error ?? undefined,
-    ...(cut
-      ? {
-        hint: label.startsWith("redis:")
-          ? "Check the address. If the server requires TLS, use rediss://."
-          : "Check the address, and whether the server has reached maxclients. It cannot report " +
-            "that over TLS.",
-      }
-      : error === null
-      ? {}
-      : hintOf(error)),
-  });
+  if (BUSY.words.test(error.message)) return fault("backend-busy", why, BUSY.hint);
+  if (!/ECONNRESET|EPIPE|clos/i.test(why)) return fault("backend-unreachable", why, hintOf(error));
+  const hint = label.startsWith("redis:")
+    ? "Check the address. If the server requires TLS, use rediss://."
+    : "Check the address, and whether the server has reached maxclients. It cannot report " +
+      "that over TLS.";
+  return fault("backend-unreachable", why, hint);
 }
 
-function hintOf({ message }: Error): { hint: string } | Record<string, never> {
-  const hint = HINTS.find(([words]) => words.test(message))?.[1];
-  return hint === undefined ? {} : { hint };
+function hintOf({ message }: Error): string | undefined {
+  return HINTS.find(([words]) => words.test(message))?.[1];
 }
 
 /**
@@ -246,13 +223,15 @@ export function callFault(
   const missing = /NOQUEUE(?: (\S+))?/.exec(error.message);
   if (missing) return noQueue(missing[1] ?? call);
   if (error.name === "ReplyError") {
-    if (error.message.startsWith("READONLY ")) return readOnlyReplica(error, label);
+    if (error.message.startsWith("READONLY ")) {
+      return onReplica(label, "the server is a read-only replica, so nothing was changed", error);
+    }
     const [, policy] = /^EVICTS (\S+)/.exec(error.message) ?? [];
     if (policy !== undefined) return evictingServer(policy, label);
     const mistake = mistakeOf(error, label);
     if (mistake !== null) return mistake;
     const code = CODES.find(([words]) => words.test(error.message))?.[1] ?? "backend-error";
-    return new AgentqError(code, `${label}: ${message}`, { cause: error, ...hintOf(error) });
+    return new AgentqError(code, `${label}: ${message}`, { cause: error, hint: hintOf(error) });
   }
   return new AgentqError(
     readOnly || isUnsent(message) ? "backend-unreachable" : "backend-outcome-unknown",
@@ -272,29 +251,22 @@ function evictingServer(policy: string, label: string): AgentqError {
   );
 }
 
-/** The error for a write to a replica. It is retryable, so that workers wait for a failover. */
-function readOnlyReplica(cause: Error, label: string): AgentqError {
-  return new AgentqError(
-    "backend-denied",
-    `${label}: the server is a read-only replica, so nothing was changed`,
-    {
-      cause,
-      hint: "Connect to the master. If a failover is in progress, try again.",
-      retryable: true,
-    },
-  );
+/** The error for a call that a replica cannot serve. It is retryable, so that workers wait for a failover. */
+function onReplica(label: string, problem: string, cause?: Error): AgentqError {
+  const hint = "Connect to the master. If a failover is in progress, try again.";
+  return new AgentqError("backend-denied", `${label}: ${problem}`, {
+    cause,
+    hint,
+    retryable: true,
+  });
 }
 
 /** The error for an empty result from a replica. It proves nothing, because the replica may lag or be disconnected. */
 export function nothingOnReplica(label: string): AgentqError {
-  return new AgentqError(
-    "backend-denied",
-    `${label}: the server is a replica and may be behind, so only the master can confirm ` +
+  return onReplica(
+    label,
+    "the server is a replica and may be behind, so only the master can confirm " +
       "that something is absent or complete",
-    {
-      hint: "Connect to the master. If a failover is in progress, try again.",
-      retryable: true,
-    },
   );
 }
 

@@ -134,17 +134,11 @@ end
 `;
 
 /**
- * ARGV: queue, count, owner, lease ms. Returns four values per delivery: id, payload, delivery number, attempts. The
- * payload is nil if missing, or {key, type} if its key is not a string. The caller must fail such messages.
+ * ARGV: queue, count, owner, lease ms, heartbeat TTL in ms ("" if none is due). Returns four values per delivery: id,
+ * payload, delivery number, attempts. The payload is nil if missing, or {key, type} if its key is not a string. The
+ * caller must fail such messages.
  */
 export const DEQUEUE = queueScript(
-  "dequeue",
-  `${take} ${noQueueUnless("taken > 0")} return answer`,
-  { asksItself: true, unprobed: ["deliveries", "pending", "delayedData"] },
-);
-
-/** Like DEQUEUE, but also writes the owner's heartbeat. ARGV[5] is its TTL in milliseconds. */
-export const DEQUEUE_ALIVE = queueScript(
   "dequeue",
   `
 ${take} ${noQueueUnless("taken > 0")}
