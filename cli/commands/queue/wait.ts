@@ -16,7 +16,7 @@ export const wait: Run = (context, [name], flags) => {
   const queues = queuesOf(name!);
   return withBackend(context, flags, async (backend) => {
     await waitComplete(backend, queues, {
-      ...(timeoutMs === undefined ? {} : { timeoutMs }),
+      timeoutMs,
       startedAt,
       signal: context.signal,
       onProgress: (counts) => {
@@ -93,10 +93,7 @@ export const recover: Run = (context, [name], flags) =>
   withBackend(context, flags, async (backend) => {
     const staleMs = milliseconds(flags, "stale");
     const { signal } = context;
-    const recovered = await backend.recover(name!, {
-      signal,
-      ...(staleMs === undefined ? {} : { staleMs }),
-    });
+    const recovered = await backend.recover(name!, { signal, staleMs });
     if (recovered.length === 0) signal.throwIfAborted();
     context.print(
       {

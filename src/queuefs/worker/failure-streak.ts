@@ -4,7 +4,7 @@ import { AgentqError } from "../../errors.ts";
 export interface FailureStreak {
   succeeded(): void;
   /** The same id in another queue is a different job. */
-  failed(id: string, queue?: string): void;
+  failed(id: string, queue: string): void;
 }
 
 /** Calls `stop` once `limit` different jobs have failed without a success between them. */
@@ -15,7 +15,7 @@ export function createFailureStreak(
   const ids = new Map<string, string>();
   return {
     succeeded: () => ids.clear(),
-    failed(id, queue = "") {
+    failed(id, queue) {
       if (limit === undefined || ids.set(`${queue} ${id}`, id).size < limit) return;
       const why = limit === 1 ? "a job failed" : `${limit} different jobs failed in a row`;
       const details = { ids: [...ids.values()] };

@@ -6,6 +6,7 @@ import { multiQueueOf, type QueueStep, type StepOptions } from "../multi-queue.t
 import type { JobRunner } from "./handle.ts";
 import { isTransient, type Outage } from "./outage.ts";
 import type { Batch, OutcomeBuffer } from "./outcome-buffer.ts";
+import type { Pause } from "./pause.ts";
 import { createPriority } from "./priority.ts";
 import type { WorkerEvent } from "./types.ts";
 
@@ -25,6 +26,7 @@ export interface StepperOptions {
   readonly owner: string;
   readonly leaseMs: number;
   readonly outage: Outage;
+  readonly pause: Pause;
   /** Aborted when the worker stops. */
   readonly stopping: AbortSignal;
 }
@@ -62,7 +64,7 @@ export function createStepper(options: StepperOptions): (free: number) => Promis
     const { jobs } = served;
     batch.settled(turn.settlements);
     for (const delivery of turn.deliveries) {
-      if (stopping.aborted || jobs.allowance === 0) jobs.release(delivery);
+      if (stopping.aborted || options.pause.allowance() === 0) jobs.release(delivery);
       else jobs.begin(delivery);
     }
     return turn.deliveries.map(() => served);
