@@ -2,6 +2,7 @@
  * Checks a file's first bytes to see whether this machine can execute it. This must be known in advance: if a script's
  * interpreter cannot be executed, the shell runs the script as shell code.
  */
+import { Buffer } from "node:buffer";
 import { closeSync, fstatSync, openSync, readdirSync, readSync } from "node:fs";
 
 /** How the system's loader sees a file. `unknown` means that it is unreadable or cannot be classified here. */
@@ -18,24 +19,30 @@ const MACHINES: Readonly<Record<string, readonly number[]>> = {
 export function kindOf(file: string): Kind {
   if (process.platform !== "linux" && process.platform !== "android") return "unknown";
   const machines = MACHINES[process.arch];
+  const read = readHead(file, 64);
+  if (read === null) return "unknown";
+  const { head, size } = read;
+  if (head.length === 0) return "empty";
+  const text = head.toString("latin1", 0, 4);
+  if (text.startsWith("#!")) return "script";
+  if (machines === undefined || supportsForeignBinaries()) return "unknown";
+  if (text !== ELF) return "text";
+  return isWhole(head, size, machines) ? "program" : "foreign";
+}
+
+/** Returns a file's first bytes and its size, or null if it cannot be read. An executable file need not be readable. */
+export function readHead(file: string, length: number): { head: Buffer; size: number } | null {
   try {
     const fd = openSync(file, "r");
     try {
-      const head = new Uint8Array(64);
-      const length = readSync(fd, head, 0, head.length, 0);
-      if (length === 0) return "empty";
-      const text = String.fromCharCode(...head.subarray(0, 4));
-      if (text.startsWith("#!")) return "script";
-      if (machines === undefined || supportsForeignBinaries()) return "unknown";
-      if (text !== ELF) return "text";
-      return isWhole(head.subarray(0, length), fstatSync(fd).size, machines)
-        ? "program"
-        : "foreign";
+      const buffer = Buffer.alloc(length);
+      const head = buffer.subarray(0, readSync(fd, buffer, 0, length, 0));
+      return { head, size: fstatSync(fd).size };
     } finally {
       closeSync(fd);
     }
   } catch {
-    return "unknown";
+    return null;
   }
 }
 

@@ -1,9 +1,8 @@
 /** Checks that a program can be run before any message is taken. Otherwise every message would fail in turn. */
-import { Buffer } from "node:buffer";
-import { accessSync, closeSync, constants, openSync, readSync, statSync } from "node:fs";
+import { accessSync, constants, statSync } from "node:fs";
 import { basename, resolve } from "node:path";
 import { AgentqError } from "../errors.ts";
-import { kindOf } from "./binary.ts";
+import { kindOf, readHead } from "./binary.ts";
 import { quoted } from "./names.ts";
 
 /** How much of a script's first line the kernel reads. */
@@ -143,19 +142,8 @@ function requireInterpreter(program: string, file: string, cwd: string, depth: n
 
 /** Returns the words after `#!`, or null if the file has no such line or cannot be read. */
 function interpreterOf(file: string): string[] | null {
-  const head = Buffer.alloc(FIRST_LINE_BYTES);
-  let length: number;
-  try {
-    const fd = openSync(file, "r");
-    try {
-      length = readSync(fd, head, 0, head.length, 0);
-    } finally {
-      closeSync(fd);
-    }
-  } catch {
-    return null; // An executable file need not be readable.
-  }
-  const [first = ""] = head.subarray(0, length).toString("latin1").split("\n", 1);
+  const start = readHead(file, FIRST_LINE_BYTES)?.head.toString("latin1") ?? "";
+  const [first = ""] = start.split("\n", 1);
   if (!first.startsWith("#!")) return null;
   const words = first.slice(2).split(/[ \t]+/).filter((word) => word !== "");
   return words.length === 0 ? null : words;

@@ -1,6 +1,6 @@
 /** `queue wait|recover`. */
 import { isAgentqError } from "../../../src/errors.ts";
-import { abortReason, systemClock } from "../../../src/platform/clock.ts";
+import { systemClock, unlessAborted } from "../../../src/platform/clock.ts";
 import { startWaiting } from "../../../src/platform/waiting.ts";
 import { assertNoDeadLetters, timedOut, waitComplete } from "../../../src/queuefs/completion.ts";
 import { openBackend } from "../../../src/queuefs/open.ts";
@@ -60,7 +60,7 @@ function openWithin(timeoutMs: number | undefined, signal: AbortSignal): typeof 
       for (;;) {
         const opening = openBackend(url, { ...options, busyTimeoutMs: BUSY_MS });
         try {
-          return await unlessEnded(opening, ending);
+          return await unlessAborted(opening, ending);
         } catch (error) {
           if (ending.aborted) void opening.then((backend) => backend.close()).catch(() => {});
           if (!isAgentqError(error, "backend-busy") || performance.now() >= retryUntil) throw error;
@@ -73,20 +73,6 @@ function openWithin(timeoutMs: number | undefined, signal: AbortSignal): typeof 
       clearTimeout(timer);
     }
   };
-}
-
-async function unlessEnded<T>(work: Promise<T>, signal: AbortSignal): Promise<T> {
-  let abort = () => {};
-  const ended = new Promise<never>((_, reject) => {
-    abort = () => reject(abortReason(signal));
-    if (signal.aborted) abort();
-    else signal.addEventListener("abort", abort, { once: true });
-  });
-  try {
-    return await Promise.race([work, ended]);
-  } finally {
-    signal.removeEventListener("abort", abort);
-  }
 }
 
 export const recover: Run = (context, [name], flags) =>

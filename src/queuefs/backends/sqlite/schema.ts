@@ -93,9 +93,7 @@ const NEEDED = [
 
 /** True if the schema needs no migration. Read-only. */
 export function isCurrent(db: DatabaseSync): boolean {
-  const names = new Set(
-    db.prepare("SELECT name FROM sqlite_master").all().map((row) => String(row.name)),
-  );
+  const names = new Set(namesFrom(db, "sqlite_master"));
   return NEEDED.every((name) => names.has(name)) && missingColumns(db).length === 0 &&
     hasOrderIndex(db);
 }
@@ -104,9 +102,7 @@ const QUEUE_TABLES = ["queue_messages", "queue_metadata", "agentq_failed"];
 
 /** True if the database has tables, but none of them is a queue table. */
 export function isSomethingElse(db: DatabaseSync): boolean {
-  const names = db.prepare("SELECT name FROM sqlite_master WHERE type = 'table'").all().map(
-    (row) => String(row.name),
-  );
+  const names = namesFrom(db, "sqlite_master WHERE type = 'table'");
   return names.length > 0 && !QUEUE_TABLES.some((name) => names.includes(name));
 }
 
@@ -116,13 +112,8 @@ export function isSomethingElse(db: DatabaseSync): boolean {
  * `queue_messages`, and not even that with `create`. Read-only.
  */
 export function missingTables(db: DatabaseSync, create: boolean): string[] {
-  const names = new Set(
-    db.prepare("SELECT name FROM sqlite_master").all().map((row) => String(row.name)),
-  );
-  const columns = db.prepare(
-    "SELECT 1 FROM pragma_table_info('queue_messages') WHERE name = 'agentq_delivery'",
-  ).get();
-  const ours = names.has("agentq_failed") || columns !== undefined;
+  const names = new Set(namesFrom(db, "sqlite_master"));
+  const ours = names.has("agentq_failed") || !missingColumns(db).includes("agentq_delivery");
   const wanted = ours ? QUEUE_TABLES : create || names.size === 0 ? [] : ["queue_messages"];
   return wanted.filter((name) => !names.has(name));
 }
@@ -143,18 +134,15 @@ export function migrate(db: DatabaseSync): void {
 
 /** Whether `idx_queue_status`, which finds the next message, exists and covers the expected columns. */
 function hasOrderIndex(db: DatabaseSync): boolean {
-  const columns = db.prepare(
-    "SELECT name FROM pragma_index_info('idx_queue_status') ORDER BY seqno",
-  )
-    .all().map((row) => String(row.name));
+  const columns = namesFrom(db, "pragma_index_info('idx_queue_status') ORDER BY seqno");
   return columns[0] === "queue_name" && columns[1] === "status";
 }
 
 function missingColumns(db: DatabaseSync): string[] {
-  const there = new Set(
-    db.prepare("SELECT name FROM pragma_table_info('queue_messages')").all().map((row) =>
-      String(row.name)
-    ),
-  );
+  const there = new Set(namesFrom(db, "pragma_table_info('queue_messages')"));
   return Object.keys(COLUMNS).filter((name) => !there.has(name));
+}
+
+function namesFrom(db: DatabaseSync, source: string): string[] {
+  return db.prepare(`SELECT name FROM ${source}`).all().map((row) => String(row.name));
 }
