@@ -2,6 +2,7 @@
 import type { QueueBackend } from "../../../src/queuefs/contract.ts";
 import { metricsDirectory } from "../../../src/queuefs/metrics-files.ts";
 import type { Context } from "../../context.ts";
+import { optionalState } from "./common.ts";
 
 /** Returns the directory of a queue's worker counters, or null if there is no state directory. */
 export function countersOf(
@@ -9,11 +10,6 @@ export function countersOf(
   backend: QueueBackend,
   queue: string,
 ): string | null {
-  let state: string;
-  try {
-    state = context.stateDirectory;
-  } catch {
-    return null;
-  }
-  return metricsDirectory(state, backend.identity(), queue);
+  const state = optionalState(context);
+  return state === undefined ? null : metricsDirectory(state, backend.identity(), queue);
 }

@@ -5,7 +5,7 @@ import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import { isQueueName } from "../../../src/queuefs/names.ts";
 import { shownName } from "../../output/escape.ts";
 import type { CommandModule } from "../../args/spec.ts";
-import { milliseconds, printLines, shortReason, withBackend } from "./common.ts";
+import { milliseconds, onQueue, printLines, shortReason } from "./common.ts";
 
 type Run = CommandModule["run"];
 
@@ -23,55 +23,49 @@ function document(letter: DeadLetter) {
   };
 }
 
-export const ls: Run = (context, [name], flags) =>
-  withBackend(context, flags, async (backend) => {
-    // Skip other programs' queues whose names agentq does not allow. They cannot have dead letters.
-    const queues = name === undefined
-      ? [...(await backend.list()).filter(isQueueName), ...await backend.failed.left?.() ?? []]
-      : [name];
-    for (const queue of queues) {
-      const letters = await backend.failed.list(queue);
-      if (context.json) printLines(context, letters.map(document));
-      else if (letters.length > 0) {
-        const line = (letter: DeadLetter) =>
-          [
-            ...[letter.queue, letter.failedId, `${letter.attempts}x`].map(shownName),
-            shortReason(letter.reason),
-          ].join("\t");
-        context.print(null, () => letters.map(line).join("\n"));
-      }
+export const ls: Run = onQueue(async (backend, context, [name]) => {
+  // Skip other programs' queues whose names agentq does not allow. They cannot have dead letters.
+  const queues = name === undefined
+    ? [...(await backend.list()).filter(isQueueName), ...await backend.failed.left?.() ?? []]
+    : [name];
+  for (const queue of queues) {
+    const letters = await backend.failed.list(queue);
+    if (context.json) printLines(context, letters.map(document));
+    else if (letters.length > 0) {
+      const line = (letter: DeadLetter) =>
+        [
+          ...[letter.queue, letter.failedId, `${letter.attempts}x`].map(shownName),
+          shortReason(letter.reason),
+        ].join("\t");
+      context.print(null, () => letters.map(line).join("\n"));
     }
-    return 0;
-  }, { queue: name });
+  }
+});
 
-export const show: Run = (context, [name, failedId], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const letter = await backend.failed.show(name!, failedId!);
-    printLines(context, [document(letter)]);
-    return 0;
-  }, { queue: name });
+export const show: Run = onQueue(async (backend, context, [name, failedId]) => {
+  const letter = await backend.failed.show(name!, failedId!);
+  printLines(context, [document(letter)]);
+});
 
-export const retry: Run = (context, [name, ...failedIds], flags) =>
-  withBackend(context, flags, async (backend) => {
-    if (failedIds.length === 0 && flags.all !== true) {
-      throw new AgentqError("usage", "name the dead letters, or pass --all");
-    }
-    if (failedIds.length > 0 && flags.all === true) {
-      throw new AgentqError("usage", "name the dead letters or pass --all, not both");
-    }
-    if (backend.kind === "v1") await backend.failed.retry(name!, failedIds); // v1 must refuse even an empty retry.
-    const { retried, left } = flags.all === true
-      ? await retryAll(backend, name!, context.signal)
-      : { retried: await backend.failed.retry(name!, failedIds), left: [] };
-    for (const { failed, reason } of left) {
-      context.progress.line(`${failed} was not retried: ${reason}`);
-    }
-    context.print(
-      { schema: "agentq.queue-retry/1", queue: name, retried, left },
-      () => retried.map(shownName).join("\n"),
-    );
-    return 0;
-  }, { queue: name });
+export const retry: Run = onQueue(async (backend, context, [name, ...failedIds], flags) => {
+  if (failedIds.length === 0 && flags.all !== true) {
+    throw new AgentqError("usage", "name the dead letters, or pass --all");
+  }
+  if (failedIds.length > 0 && flags.all === true) {
+    throw new AgentqError("usage", "name the dead letters or pass --all, not both");
+  }
+  if (backend.kind === "v1") await backend.failed.retry(name!, failedIds); // v1 must refuse even an empty retry.
+  const { retried, left } = flags.all === true
+    ? await retryAll(backend, name!, context.signal)
+    : { retried: await backend.failed.retry(name!, failedIds), left: [] };
+  for (const { failed, reason } of left) {
+    context.progress.line(`${failed} was not retried: ${reason}`);
+  }
+  context.print(
+    { schema: "agentq.queue-retry/1", queue: name, retried, left },
+    () => retried.map(shownName).join("\n"),
+  );
+});
 
 /**
  * Retries every dead letter that can be retried. If several share an id, only the oldest is retried, because one would
@@ -133,28 +127,26 @@ const SKIPPED: readonly string[] = [
   "message-not-found",
 ];
 
-export const prune: Run = (context, [name, ...failedIds], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const age = milliseconds(flags, "older-than");
-    if (age !== undefined && (backend.kind === "store" || backend.kind === "v1")) {
-      throw new AgentqError(
-        "backend-unsupported",
-        `${backend.label} does not record when a message failed`,
-        {
-          hint: "Name the dead letters, or prune all of them.",
-        },
-      );
-    }
-    if (backend.kind === "v1") await backend.failed.prune(name!, { failedIds });
-    // Check every name first, as retry does, so that a typo is an error and nothing is pruned.
-    for (const failedId of new Set(failedIds)) await backend.failed.show(name!, failedId);
-    const pruned = await backend.failed.prune(name!, {
-      ...(failedIds.length > 0 ? { failedIds } : {}),
-      ...(age === undefined ? {} : { before: Date.now() - age }),
-    });
-    context.print(
-      { schema: "agentq.queue-prune/1", queue: name, pruned },
-      () => String(pruned),
+export const prune: Run = onQueue(async (backend, context, [name, ...failedIds], flags) => {
+  const age = milliseconds(flags, "older-than");
+  if (age !== undefined && (backend.kind === "store" || backend.kind === "v1")) {
+    throw new AgentqError(
+      "backend-unsupported",
+      `${backend.label} does not record when a message failed`,
+      {
+        hint: "Name the dead letters, or prune all of them.",
+      },
     );
-    return 0;
-  }, { queue: name });
+  }
+  if (backend.kind === "v1") await backend.failed.prune(name!, { failedIds });
+  // Check every name first, as retry does, so that a typo is an error and nothing is pruned.
+  for (const failedId of new Set(failedIds)) await backend.failed.show(name!, failedId);
+  const pruned = await backend.failed.prune(name!, {
+    ...(failedIds.length > 0 ? { failedIds } : {}),
+    ...(age === undefined ? {} : { before: Date.now() - age }),
+  });
+  context.print(
+    { schema: "agentq.queue-prune/1", queue: name, pruned },
+    () => String(pruned),
+  );
+});

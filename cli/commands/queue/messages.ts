@@ -9,14 +9,7 @@ import { shellWord } from "../../../src/platform/process/shell-word.ts";
 import { savedLines } from "../../../src/platform/text.ts";
 import type { Context } from "../../context.ts";
 import type { CommandModule, Flags } from "../../args/spec.ts";
-import {
-  deliverable,
-  inputBytes,
-  milliseconds,
-  ownerOf,
-  printLines,
-  withBackend,
-} from "./common.ts";
+import { deliverable, inputBytes, milliseconds, onQueue, ownerOf, printLines } from "./common.ts";
 import { placeOf } from "./create-hint.ts";
 import { checkLineCount, MAX_LINES } from "./input-limit.ts";
 import { withPayloadWarnings } from "./unreadable.ts";
@@ -24,39 +17,37 @@ import { MAX_DELAY_MS } from "../../../src/queuefs/arguments.ts";
 
 type Run = CommandModule["run"];
 
-export const enqueue: Run = (context, [name, given], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const data = await inputBytes(context, given);
-    if (flags.lines === true && typeof flags.id === "string") {
-      throw new AgentqError("usage", "--id cannot be used with --lines");
-    }
-    const messages = flags.lines === true
-      ? savedLines(data, MAX_LINES + 1).map((line) => ({ data: line }))
-      : [{ data, ...(typeof flags.id === "string" ? { id: flags.id } : {}) }];
-    checkLineCount(backend.kind, messages.length);
-    const delayMs = delayOf(flags);
-    const accept = flags.accept as string[] | undefined;
-    const ids = await backend.enqueue(
-      name!,
-      messages.map((message) => ({ ...message, delayMs, accept })),
+export const enqueue: Run = onQueue(async (backend, context, [name, given], flags) => {
+  const data = await inputBytes(context, given);
+  if (flags.lines === true && typeof flags.id === "string") {
+    throw new AgentqError("usage", "--id cannot be used with --lines");
+  }
+  const messages = flags.lines === true
+    ? savedLines(data, MAX_LINES + 1).map((line) => ({ data: line }))
+    : [{ data, ...(typeof flags.id === "string" ? { id: flags.id } : {}) }];
+  checkLineCount(backend.kind, messages.length);
+  const delayMs = delayOf(flags);
+  const accept = flags.accept as string[] | undefined;
+  const ids = await backend.enqueue(
+    name!,
+    messages.map((message) => ({ ...message, delayMs, accept })),
+  );
+  if (flags.lines === true && ids.length === 1 && namesFile(given)) {
+    const { where, also } = placeOf(context, flags);
+    context.progress.warn(
+      `the name ${quoted(given)} was enqueued, and not the lines of that file`,
     );
-    if (flags.lines === true && ids.length === 1 && namesFile(given)) {
-      const { where, also } = placeOf(context, flags);
-      context.progress.warn(
-        `the name ${quoted(given)} was enqueued, and not the lines of that file`,
-      );
-      context.progress.remedy(
-        `If you meant the lines, run \`agentq queue cancel ${name} ${ids[0]}${where}\`${also}. ` +
-          `Then enqueue again with \`< ${shellWord(given)}\` in place of the file's name.`,
-      );
-    }
-    if (flags.lines !== true) {
-      context.print({ schema: "agentq.queue-enqueue/1", queue: name, id: ids[0] }, () => ids[0]!);
-    } else if (context.json) {
-      printLines(context, ids.map((id) => ({ schema: "agentq.queue-enqueue/1", queue: name, id })));
-    } else context.print(null, () => ids.join("\n"));
-    return 0;
-  }, { queue: name });
+    context.progress.remedy(
+      `If you meant the lines, run \`agentq queue cancel ${name} ${ids[0]}${where}\`${also}. ` +
+        `Then enqueue again with \`< ${shellWord(given)}\` in place of the file's name.`,
+    );
+  }
+  if (flags.lines !== true) {
+    context.print({ schema: "agentq.queue-enqueue/1", queue: name, id: ids[0] }, () => ids[0]!);
+  } else if (context.json) {
+    printLines(context, ids.map((id) => ({ schema: "agentq.queue-enqueue/1", queue: name, id })));
+  } else context.print(null, () => ids.join("\n"));
+});
 
 /** A pipe counts too, because a shell turns `<(command)` into the name of one. */
 function namesFile(given: string | undefined): given is string {
@@ -68,93 +59,82 @@ function namesFile(given: string | undefined): given is string {
   }
 }
 
-export const dequeue: Run = (context, [name], flags) =>
-  withBackend(context, flags, async (backend) => {
-    await deliverable(context, {
-      backend,
-      queue: name!,
-      take: () =>
-        withPayloadWarnings(context, backend).dequeue(name!, {
-          owner: ownerOf(flags),
-          leaseMs: milliseconds(flags, "lease")!,
-          count: Number(flags.count ?? 1),
-        }),
-      print: (deliveries) => {
-        const documents = deliveries.map(({ id, data, lease, attempts }) => ({
-          ...messageDocument({ id, data }),
-          ...(flags.receipt === true ? { lease, attempts } : {}),
-        }));
-        printLines(context, documents.length === 0 ? [{}] : documents);
-      },
-      giveBack: (deliveries) => {
-        const receipts = deliveries.map(({ id, lease }) => ({ id, lease }));
-        return backend.requeue(name!, receipts, { counted: false });
-      },
-      ids: (deliveries) => deliveries.map(({ id }) => id),
-    });
-    return 0;
-  }, { queue: name });
+export const dequeue: Run = onQueue(async (backend, context, [name], flags) => {
+  await deliverable(context, {
+    backend,
+    queue: name!,
+    take: () =>
+      withPayloadWarnings(context, backend).dequeue(name!, {
+        owner: ownerOf(flags),
+        leaseMs: milliseconds(flags, "lease")!,
+        count: Number(flags.count ?? 1),
+      }),
+    print: (deliveries) => {
+      const documents = deliveries.map(({ id, data, lease, attempts }) => ({
+        ...messageDocument({ id, data }),
+        ...(flags.receipt === true ? { lease, attempts } : {}),
+      }));
+      printLines(context, documents.length === 0 ? [{}] : documents);
+    },
+    giveBack: (deliveries) => {
+      const receipts = deliveries.map(({ id, lease }) => ({ id, lease }));
+      return backend.requeue(name!, receipts, { counted: false });
+    },
+    ids: (deliveries) => deliveries.map(({ id }) => id),
+  });
+});
 
-export const peek: Run = (context, [name], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const message = await withPayloadWarnings(context, backend).peek(name!);
-    printLines(context, [message === null ? {} : messageDocument(message)]);
-    return 0;
-  }, { queue: name });
+export const peek: Run = onQueue(async (backend, context, [name]) => {
+  const message = await withPayloadWarnings(context, backend).peek(name!);
+  printLines(context, [message === null ? {} : messageDocument(message)]);
+});
 
-export const messages: Run = (context, [name], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const all = await withPayloadWarnings(context, backend).messages(name!);
-    printLines(
-      context,
-      all.map(({ state, dueAt, ...rest }) => ({ ...messageDocument(rest), state, dueAt })),
+export const messages: Run = onQueue(async (backend, context, [name]) => {
+  const all = await withPayloadWarnings(context, backend).messages(name!);
+  printLines(
+    context,
+    all.map(({ state, dueAt, ...rest }) => ({ ...messageDocument(rest), state, dueAt })),
+  );
+});
+
+export const ack: Run = onQueue(async (backend, context, [name, ...ids], flags) => {
+  const receipts = receiptsOf(ids, flags);
+  settled(context, "ack", name!, receipts, await backend.ack(name!, receipts));
+});
+
+export const requeue: Run = onQueue(async (backend, context, [name, ...ids], flags) => {
+  const receipts = receiptsOf(ids, flags);
+  const settlements = await backend.requeue(name!, receipts, {
+    delayMs: delayOf(flags),
+  });
+  settled(context, "requeue", name!, receipts, settlements);
+});
+
+export const fail: Run = onQueue(async (backend, context, [name, id], flags) => {
+  const receipts = receiptsOf([id!], flags);
+  const reason = String(flags.reason ?? "failed by hand");
+  settled(context, "fail", name!, receipts, await backend.fail(name!, receipts, reason));
+});
+
+export const cancel: Run = onQueue(async (backend, context, [name, id], flags) => {
+  const running = flags.running === true;
+  if (!await backend.cancel(name!, id!, { running })) {
+    const { where, also } = placeOf(context, flags);
+    const stop = running ? "" : "If it is being processed, add --running to stop its job. ";
+    throw new AgentqError(
+      "message-not-found",
+      `${quoted(name!)} has no ${running ? "waiting or running" : "waiting"} message ${
+        quoted(id!)
+      }`,
+      {
+        hint:
+          `${stop}To see the state of each message, run \`agentq queue messages ${name}${where}\`${also}.`,
+        details: { queue: name, id },
+      },
     );
-    return 0;
-  }, { queue: name });
-
-export const ack: Run = (context, [name, ...ids], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const receipts = receiptsOf(ids, flags);
-    return settled(context, "ack", name!, receipts, await backend.ack(name!, receipts));
-  }, { queue: name });
-
-export const requeue: Run = (context, [name, ...ids], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const receipts = receiptsOf(ids, flags);
-    const settlements = await backend.requeue(name!, receipts, {
-      delayMs: delayOf(flags),
-    });
-    return settled(context, "requeue", name!, receipts, settlements);
-  }, { queue: name });
-
-export const fail: Run = (context, [name, id], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const receipts = receiptsOf([id!], flags);
-    const reason = String(flags.reason ?? "failed by hand");
-    return settled(context, "fail", name!, receipts, await backend.fail(name!, receipts, reason));
-  }, { queue: name });
-
-export const cancel: Run = (context, [name, id], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const running = flags.running === true;
-    if (!await backend.cancel(name!, id!, { running })) {
-      const { where, also } = placeOf(context, flags);
-      const stop = running ? "" : "If it is being processed, add --running to stop its job. ";
-      throw new AgentqError(
-        "message-not-found",
-        `${quoted(name!)} has no ${running ? "waiting or running" : "waiting"} message ${
-          quoted(id!)
-        }`,
-        {
-          hint:
-            `${stop}To see the state of each message, run \`agentq queue messages ${name}${where}\`${also}.`,
-          details: { queue: name, id },
-        },
-      );
-    }
-    context.print({ schema: "agentq.queue-cancel/1", queue: name, id }, () => id!);
-    return 0;
-  }, { queue: name });
+  }
+  context.print({ schema: "agentq.queue-cancel/1", queue: name, id }, () => id!);
+});
 
 function delayOf(flags: Flags): number {
   const delayMs = milliseconds(flags, "delay") ?? 0;
@@ -188,16 +168,13 @@ function settled(
   queue: string,
   receipts: readonly Receipt[],
   settlements: readonly Settlement[],
-): number {
+): void {
   const results = receipts.map(({ id }, i) => ({ id, outcome: settlements[i] }));
   const describe = () =>
     results.filter(({ outcome }) => outcome !== "stale")
       .map(({ id, outcome }) => outcome === "superseded" ? `${id} superseded` : id).join("\n");
   if (!settlements.includes("stale")) {
     context.print({ schema: `agentq.queue-${what}/1`, queue, messages: results }, describe);
-    return 0;
-  }
-  if (!context.json) context.print(null, describe);
+  } else if (!context.json) context.print(null, describe);
   refuseStale(queue, receipts, settlements);
-  return 1;
 }

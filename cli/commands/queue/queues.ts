@@ -5,10 +5,9 @@ import { isQueueName } from "../../../src/queuefs/names.ts";
 import type { QueueBackend, QueueCounts } from "../../../src/queuefs/contract.ts";
 import { removeMetrics } from "../../../src/queuefs/metrics-files.ts";
 import { isInTree } from "../../../src/store/names.ts";
-import type { Context } from "../../context.ts";
-import type { CommandModule, Flags } from "../../args/spec.ts";
+import type { CommandModule } from "../../args/spec.ts";
 import { shownName } from "../../output/escape.ts";
-import { printLines, warn, withBackend } from "./common.ts";
+import { onQueue, printLines, warn, withBackend } from "./common.ts";
 import { countersOf } from "./counters.ts";
 
 type Run = CommandModule["run"];
@@ -67,41 +66,35 @@ export const rm: Run = (context, [name], flags) =>
     return 0;
   });
 
-export const clear: Run = (context, [name], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const cleared = await backend.clear(name!);
-    context.print(
-      { schema: "agentq.queue-clear/1", queue: name, cleared },
-      () => String(cleared),
-    );
-    return 0;
-  }, { queue: name });
+export const clear: Run = onQueue(async (backend, context, [name]) => {
+  const cleared = await backend.clear(name!);
+  context.print(
+    { schema: "agentq.queue-clear/1", queue: name, cleared },
+    () => String(cleared),
+  );
+});
 
-export const size: Run = (context, [name], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const { pending } = await backend.status(name!);
-    context.print(
-      { schema: "agentq.queue-size/1", queue: name, size: pending },
-      () => String(pending),
-    );
-    return 0;
-  }, { queue: name });
+export const size: Run = onQueue(async (backend, context, [name]) => {
+  const { pending } = await backend.status(name!);
+  context.print(
+    { schema: "agentq.queue-size/1", queue: name, size: pending },
+    () => String(pending),
+  );
+});
 
-export const status: Run = (context: Context, [name], flags: Flags) =>
-  withBackend(context, flags, async (backend) => {
-    // Request the counts and the warnings concurrently, to save a round trip.
-    const faults: AgentqError[] = [];
-    const [documents] = await Promise.all([
-      statusDocuments(backend, name, flags.all === true, faults),
-      warn(context, backend),
-    ]);
-    printLines(context, documents);
-    // The available counts have been printed. Now report the queues that could not be counted.
-    const [fault, ...more] = faults;
-    for (const { message } of more) context.progress.line(message);
-    if (fault !== undefined) throw fault;
-    return 0;
-  }, { queue: name });
+export const status: Run = onQueue(async (backend, context, [name], flags) => {
+  // Request the counts and the warnings concurrently, to save a round trip.
+  const faults: AgentqError[] = [];
+  const [documents] = await Promise.all([
+    statusDocuments(backend, name, flags.all === true, faults),
+    warn(context, backend),
+  ]);
+  printLines(context, documents);
+  // The available counts have been printed. Now report the queues that could not be counted.
+  const [fault, ...more] = faults;
+  for (const { message } of more) context.progress.line(message);
+  if (fault !== undefined) throw fault;
+});
 
 async function statusDocuments(
   backend: QueueBackend,

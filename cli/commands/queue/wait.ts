@@ -5,7 +5,7 @@ import { startWaiting } from "../../../src/platform/waiting.ts";
 import { assertNoDeadLetters, timedOut, waitComplete } from "../../../src/queuefs/completion.ts";
 import { openBackend } from "../../../src/queuefs/open.ts";
 import type { CommandModule } from "../../args/spec.ts";
-import { milliseconds, queuesOf, withBackend } from "./common.ts";
+import { milliseconds, onQueue, queuesOf, withBackend } from "./common.ts";
 import { statusDocument } from "./queues.ts";
 
 type Run = CommandModule["run"];
@@ -75,20 +75,18 @@ function openWithin(timeoutMs: number | undefined, signal: AbortSignal): typeof 
   };
 }
 
-export const recover: Run = (context, [name], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const staleMs = milliseconds(flags, "stale");
-    const { signal } = context;
-    const recovered = await backend.recover(name!, { signal, staleMs });
-    if (recovered.length === 0) signal.throwIfAborted();
-    context.print(
-      {
-        schema: "agentq.queue-recover/1",
-        queue: name,
-        recovered: recovered.length,
-        messages: recovered.map(({ id, why, outcome }) => ({ id, why, outcome })),
-      },
-      () => String(recovered.length),
-    );
-    return 0;
-  }, { queue: name });
+export const recover: Run = onQueue(async (backend, context, [name], flags) => {
+  const staleMs = milliseconds(flags, "stale");
+  const { signal } = context;
+  const recovered = await backend.recover(name!, { signal, staleMs });
+  if (recovered.length === 0) signal.throwIfAborted();
+  context.print(
+    {
+      schema: "agentq.queue-recover/1",
+      queue: name,
+      recovered: recovered.length,
+      messages: recovered.map(({ id, why, outcome }) => ({ id, why, outcome })),
+    },
+    () => String(recovered.length),
+  );
+});
