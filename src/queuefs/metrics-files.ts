@@ -25,7 +25,7 @@ import { parseOwner } from "./owner.ts";
 const MAX_BYTES = 64 * 1024;
 
 const counter = z.int().check(z.gte(0));
-const fileSchema = z.object({
+export const countersSchema = z.object({
   processed: counter,
   requeue_count: counter,
   error_count: counter,
@@ -122,7 +122,7 @@ function readMetrics(path: string): WorkerMetrics | null {
   try {
     const bytes = readPlainFile(path, { limit: MAX_BYTES });
     if (bytes === null) return null;
-    const parsed = fileSchema.safeParse(JSON.parse(new TextDecoder().decode(bytes)));
+    const parsed = countersSchema.safeParse(JSON.parse(new TextDecoder().decode(bytes)));
     return parsed.success ? parsed.data : null;
   } catch {
     return null;

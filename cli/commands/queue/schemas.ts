@@ -3,6 +3,7 @@
  * field. The last three entries of `QUEUE_DOCUMENTS` describe them.
  */
 import * as z from "zod/mini";
+import { countersSchema } from "../../../src/queuefs/metrics-files.ts";
 
 const count = z.int().check(z.nonnegative());
 const queue = z.string();
@@ -32,27 +33,14 @@ const unacked = z.strictObject({
   dueAt: z.optional(z.number()),
 });
 
-function settled<N extends string>(name: N) {
-  return z.strictObject({
-    schema: z.literal(`agentq.queue-${name}/1`),
-    queue,
-    messages: z.array(z.strictObject({ id, outcome: z.enum(["done", "superseded"]) })),
-  });
-}
-
-const metrics = {
-  processed: count,
-  requeue_count: count,
-  error_count: count,
-  failed_count: count,
-  recovered_count: count,
-  stale_count: count,
+const settled = {
+  queue,
+  messages: z.array(z.strictObject({ id, outcome: z.enum(["done", "superseded"]) })),
 };
 
-/** Document name → schema. */
-export const QUEUE_DOCUMENTS = {
-  "agentq.queue/1": z.strictObject({
-    schema: z.literal("agentq.queue/1"),
+/** The fields of each document, besides `schema`. */
+const FIELDS = {
+  "agentq.queue/1": {
     /** Present only with `queue status --all`. */
     queue: z.optional(queue),
     ...counts,
@@ -60,43 +48,22 @@ export const QUEUE_DOCUMENTS = {
     complete: z.boolean(),
     /** Present only with `queue status`. They are counted just after the snapshot. */
     deadLetters: z.optional(count),
-  }),
-  "agentq.queue-create/1": z.strictObject({
-    schema: z.literal("agentq.queue-create/1"),
+  },
+  "agentq.queue-create/1": {
     queue,
     /** False if the queue already existed. */
     created: z.boolean(),
-  }),
-  "agentq.queue-ls/1": z.strictObject({ schema: z.literal("agentq.queue-ls/1"), queue }),
-  "agentq.queue-rm/1": z.strictObject({
-    schema: z.literal("agentq.queue-rm/1"),
-    removed: z.array(queue),
-  }),
-  "agentq.queue-enqueue/1": z.strictObject({
-    schema: z.literal("agentq.queue-enqueue/1"),
-    queue,
-    id,
-  }),
-  "agentq.queue-ack/1": settled("ack"),
-  "agentq.queue-requeue/1": settled("requeue"),
-  "agentq.queue-fail/1": settled("fail"),
-  "agentq.queue-cancel/1": z.strictObject({
-    schema: z.literal("agentq.queue-cancel/1"),
-    queue,
-    id,
-  }),
-  "agentq.queue-size/1": z.strictObject({
-    schema: z.literal("agentq.queue-size/1"),
-    queue,
-    size: count,
-  }),
-  "agentq.queue-clear/1": z.strictObject({
-    schema: z.literal("agentq.queue-clear/1"),
-    queue,
-    cleared: count,
-  }),
-  "agentq.queue-recover/1": z.strictObject({
-    schema: z.literal("agentq.queue-recover/1"),
+  },
+  "agentq.queue-ls/1": { queue },
+  "agentq.queue-rm/1": { removed: z.array(queue) },
+  "agentq.queue-enqueue/1": { queue, id },
+  "agentq.queue-ack/1": settled,
+  "agentq.queue-requeue/1": settled,
+  "agentq.queue-fail/1": settled,
+  "agentq.queue-cancel/1": { queue, id },
+  "agentq.queue-size/1": { queue, size: count },
+  "agentq.queue-clear/1": { queue, cleared: count },
+  "agentq.queue-recover/1": {
     queue,
     recovered: count,
     messages: z.array(z.strictObject({
@@ -104,20 +71,10 @@ export const QUEUE_DOCUMENTS = {
       why: z.enum(["owner-gone", "lease-expired"]),
       outcome: z.enum(["pending", "superseded"]),
     })),
-  }),
-  "agentq.queue-work/1": z.strictObject({
-    schema: z.literal("agentq.queue-work/1"),
-    queue,
-    ...metrics,
-  }),
-  "agentq.queue-metrics/1": z.strictObject({
-    schema: z.literal("agentq.queue-metrics/1"),
-    queue,
-    ...counts,
-    ...metrics,
-  }),
-  "agentq.queue-failed/1": z.strictObject({
-    schema: z.literal("agentq.queue-failed/1"),
+  },
+  "agentq.queue-work/1": { queue, ...countersSchema.shape },
+  "agentq.queue-metrics/1": { queue, ...counts, ...countersSchema.shape },
+  "agentq.queue-failed/1": {
     failed: z.string(),
     queue,
     id,
@@ -128,33 +85,31 @@ export const QUEUE_DOCUMENTS = {
     failedAt: z.nullable(count),
     /** The stored content of a payload that cannot be decoded. */
     raw: z.optional(z.nullable(z.string())),
-  }),
-  "agentq.queue-retry/1": z.strictObject({
-    schema: z.literal("agentq.queue-retry/1"),
+  },
+  "agentq.queue-retry/1": {
     queue,
     /** Message ids. */
     retried: z.array(id),
     /** Dead letters that `--all` could not retry. */
     left: z.array(z.strictObject({ failed: z.string(), reason: z.string() })),
-  }),
-  "agentq.queue-prune/1": z.strictObject({
-    schema: z.literal("agentq.queue-prune/1"),
-    queue,
-    pruned: count,
-  }),
-  "agentq.queue-write/1": z.strictObject({
-    schema: z.literal("agentq.queue-write/1"),
+  },
+  "agentq.queue-prune/1": { queue, pruned: count },
+  "agentq.queue-write/1": {
     path: z.string(),
     /** The new id after a write to `enqueue`, or the number of removed messages after a write to `clear`. */
     answer: z.string(),
-  }),
-  "agentq.queue-entry/1": z.strictObject({
-    schema: z.literal("agentq.queue-entry/1"),
-    name: z.string(),
-    isDirectory: z.boolean(),
-    mode: count,
-    size: count,
-  }),
+  },
+  "agentq.queue-entry/1": { name: z.string(), isDirectory: z.boolean(), mode: count, size: count },
+};
+
+const document = (name: string, fields: z.core.$ZodShape): z.ZodMiniType =>
+  z.strictObject({ schema: z.literal(name), ...fields });
+
+/** Document name → schema. */
+export const QUEUE_DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
+  ...Object.fromEntries(
+    Object.entries(FIELDS).map(([name, fields]) => [name, document(name, fields)]),
+  ),
   /** A line of `queue dequeue` or `queue peek`. It is `{}` if there is no message. */
   "agentq.queue-message/1": z.union([message, noMessage]),
   /** A line of `queue messages`. */
@@ -167,4 +122,4 @@ export const QUEUE_DOCUMENTS = {
     z.strictObject({ pending: count, processing: count }),
     z.array(z.strictObject({ id, ...payload })),
   ]),
-} as const satisfies Readonly<Record<string, z.ZodMiniType>>;
+};
