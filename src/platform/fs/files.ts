@@ -171,10 +171,7 @@ export const nodeFiles: FileSystem = {
     return toSync;
   },
   async syncAll(requests) {
-    const settled = await Promise.allSettled(atOnce(requests.length, {
-      here: (index) => syncNow(requests[index]!),
-      elsewhere: (index) => syncLater(requests[index]!),
-    }));
+    const settled = await Promise.allSettled(atOnce(requests, syncNow, syncLater));
     return settled.map((one) => one.status === "rejected" ? one.reason : null);
   },
   hold,

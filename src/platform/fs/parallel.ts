@@ -1,17 +1,16 @@
 /** Runs several system calls at once, because a disk syncs many files faster together than one by one. */
 import { availableParallelism } from "node:os";
 
-/** Two ways to make call number `index`: on this thread, or in the runtime's thread pool. */
-export interface EitherWay {
-  readonly here: (index: number) => void;
-  readonly elsewhere: (index: number) => Promise<void>;
-}
-
-/** Makes `count` calls. The last ones go to the thread pool, while this thread makes the first ones in order. */
-export function atOnce(count: number, { here, elsewhere }: EitherWay): Promise<void>[] {
-  const first = count - shareElsewhere(count);
-  const there = Array.from({ length: count - first }, (_, index) => elsewhere(first + index));
-  return [...Array.from({ length: first }, (_, index) => attempted(() => here(index))), ...there];
+/** Makes a call for each item. The last ones go to the thread pool, while this thread makes the first ones in order. */
+export function atOnce<T>(
+  items: readonly T[],
+  here: (item: T) => void,
+  elsewhere: (item: T) => Promise<void>,
+): Promise<void>[] {
+  const first = items.length - shareElsewhere(items.length);
+  const there = items.slice(first).map(elsewhere);
+  // The function is async so that what it throws is a rejection.
+  return [...items.slice(0, first).map(async (item) => here(item)), ...there];
 }
 
 /** The size of the thread pool. Bun has one thread per processor, and other runtimes have more. */
@@ -41,6 +40,3 @@ export function later<T>(call: (done: Callback<T>) => void): Promise<T> {
 }
 
 // deno-lint-ignore require-await -- async so that what it throws is a rejection.
-async function attempted(action: () => void): Promise<void> {
-  action();
-}
