@@ -21,7 +21,7 @@ const project = projectOf({
   "test_a.py": "",
 });
 
-test("Prettier leaves the instructions as they are", async () => {
+test("Prettier leaves the instructions as they are, and no line is indented", async () => {
   for (
     const { section, skill } of [
       { section: AGENTS_SECTION, skill: SKILL },
@@ -30,6 +30,7 @@ test("Prettier leaves the instructions as they are", async () => {
   ) {
     await assertFormatted("AGENTS.md", section + LABEL_INSTRUCTIONS);
     await assertFormatted("SKILL.md", skill);
+    assert.doesNotMatch(section + LABEL_INSTRUCTIONS + skill, /^[ \t]/m);
   }
 });
 
