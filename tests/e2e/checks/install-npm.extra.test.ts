@@ -1,9 +1,10 @@
 /** The setting `install` with the real npm, and one package on loopback. */
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
+import { exec, execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { createServer } from "node:http";
 import { join } from "node:path";
+import { promisify } from "node:util";
 import { installPlanDocument } from "../../../src/landing/setup/init/schemas.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
@@ -12,7 +13,7 @@ import { scenario } from "../harness/scenario.ts";
 import { installingProject } from "./installing.ts";
 
 /** `dep` is a test tool with a program. Its install script counts the installs, and then runs `script`. */
-async function npmProject({ script = ":", scripts = {}, files = {} } = {}) {
+async function npmProject({ script = ":", scripts = {}, files = {}, install = "npm install" } = {}) {
   const [shared, HOME] = [tempDir(), tempDir()];
   const postinstall = `echo >>${shared}/installs; ${script}`;
   const dep = { name: "dep", version: "1.0.0", bin: "dep.sh", scripts: { postinstall } };
@@ -22,7 +23,7 @@ async function npmProject({ script = ":", scripts = {}, files = {} } = {}) {
   const server = createServer((_, response) => response.end(tarball)).unref();
   await new Promise((resolve) => server.listen(0, "127.0.0.1", resolve));
   const registry = `http://127.0.0.1:${server.address().port}/`;
-  const settings = { requires: "0.17", install: "npm install", verify: ["dep"], retries: 1 };
+  const settings = { requires: "0.17", install, verify: ["dep"], retries: 1 };
   const origin = makeOrigin({
     files: {
       "agentq.json": JSON.stringify(settings),
@@ -82,9 +83,78 @@ scenario("a retry without caches falls back on the warmed installation", async (
   assert.equal(installs(), 1);
 });
 
+const PREPARES = { prepare: "sh prepare.sh" };
+
+scenario("the project's script builds from each commit, and the packages stay", async () => {
+  const files = { "prepare.sh": "cp source built", source: "good", "check.sh": "grep good built" };
+  const { agent, installs, goOffline, lands } = await npmProject({ scripts: PREPARES, files });
+  const { isReady, warnings } = await runJson(agent, ["warm"]);
+  assert.deepEqual([isReady, warnings], [true, []]);
+  const { steps: [{ later }] } = await runJson(agent, ["warm", "--dry-run"]);
+  assert.match(later, /sh prepare.sh/);
+  goOffline();
+  fs.rmSync(join(agent.env.HOME, ".npm"), { recursive: true });
+  assert.ok(await lands({ source: "also good" }));
+  assert.equal(await lands({ source: "bad" }), false);
+  assert.equal(await lands({ "prepare.sh": "cp source built; false" }), false);
+  assert.ok(await lands({}));
+  assert.equal(installs(), 1);
+});
+
+scenario("a script never finds what it wrote into node_modules in an earlier run", async () => {
+  const adds = "test ! -e node_modules/built && echo >node_modules/built";
+  const patches = "! grep patched node_modules/dep/dep.sh && echo : patched >>node_modules/dep/dep.sh";
+  const files = { "prepare.sh": adds, "check.sh": "test -e node_modules/built" };
+  const { installs, lands } = await npmProject({ scripts: PREPARES, files });
+  assert.ok(await lands({}));
+  assert.ok(await lands({}));
+  assert.equal(installs(), 1);
+  assert.equal(await lands({ "prepare.sh": "" }), false);
+  assert.ok(await lands({ "prepare.sh": patches, "check.sh": "grep patched node_modules/dep/dep.sh" }));
+  assert.ok(await lands({}));
+  assert.equal(await lands({ "prepare.sh": "" }), false);
+  assert.ok(await lands({ "prepare.sh": "rm node_modules/dep/package.json", "check.sh": "" }));
+  assert.ok(await lands({ "prepare.sh": "test -e node_modules/dep/package.json" }));
+});
+
+for (
+  const [install, npmrc] of [
+    ["npm install", ""],
+    ["A=b npm ci --omit=dev", "script-shell=bash"],
+    ["npm ci", "ignore-scripts=true"],
+  ]
+) {
+  scenario(`the scripts get the order and variables of ${install} ${npmrc}`, async () => {
+    const variables = "^(A|NODE|NODE_ENV|npm_(command|lifecycle_.*|package_(name|version)|config_(omit|ignore.*|script.*)))=";
+    const logs = `echo "$0 it's $(ls -A node_modules)" >>log; env | grep -E '${variables}' | sort >>log`;
+    const names = ["postprepare", "prepare", "preprepare", "prepublish", "postinstall", "install"];
+    const scripts = Object.fromEntries([...names, "postprepublish"].map((name) => [name, logs]));
+    const files = { ".npmrc": npmrc, ".gitignore": "node_modules\nlog\n" };
+    const { agent, shared, lands } = await npmProject({ install, scripts, files });
+    const { NODE_ENV: _, ...env } = agent.env;
+    const shell = `npm install --ignore-scripts && rm -r node_modules && ${install} && touch log && mv log ${shared}`;
+    await promisify(exec)(shell, { cwd: agent.dir, env });
+    assert.equal(fs.readFileSync(join(shared, "log")).length > 0, !npmrc.includes("ignore"));
+    const verify = [`touch log && diff log ${shared}/log && test ! -e .agentq-shell`];
+    write(agent.dir, "agentq.json", JSON.stringify({ requires: "0.17", install, verify }));
+    git(agent.dir, "add", "-A");
+    git(agent.dir, "commit", "-qm", "Compare with npm");
+    git(agent.dir, "push", "-q", "origin", "HEAD:main");
+    assert.ok(await lands({}));
+    assert.ok(await lands({}));
+  });
+}
+
 for (
   const [name, options] of Object.entries({
-    "the project's script": { scripts: { prepare: "cp source node_modules/built" } },
+    "a preinstall script": { scripts: { preinstall: "cp source node_modules/built" } },
+    "a script that edits a package": {
+      scripts: { prepare: "echo >>node_modules/dep/dep.sh; cp source node_modules/built" },
+    },
+    "a dependency's script, whose file the project's script moves,": {
+      script: 'cd "$INIT_CWD"; cp source copy',
+      scripts: { prepare: "mv copy node_modules/built" },
+    },
     "a dependency's script": {
       script: 'cd "$INIT_CWD"; cp source copy; cp copy node_modules/built',
     },
@@ -95,7 +165,7 @@ for (
     const { agent, goOffline, lands } = await npmProject({ ...options, files });
     const { isReady, warnings } = await runJson(agent, ["warm"]);
     assert.equal(isReady, false);
-    assert.match(warnings.join(), /because (package.json has the script prepare|it writes copy)/);
+    assert.match(warnings.join(), /because (package.json has the script preinstall|its scripts change|it writes copy)/);
     goOffline();
     assert.ok(await lands({ source: "also good" }));
     assert.equal(await lands({ source: "bad" }), false);

@@ -32,8 +32,8 @@ export interface Family {
   downloads?(place: Place, installs: readonly Install[]): string[];
   /** What the installation depends on besides the manifests. It is kept only while this text stays the same. */
   conditions?(place: Place, installs: readonly Install[]): string;
-  /** Why the commands must run although the packages are there. Null if they would do nothing. */
-  whyAgain(place: Place, installs: readonly Install[]): string | null;
+  /** Why the commands must run although the packages are there. Null if they would do nothing but the `skipped` scripts. */
+  whyAgain(place: Place, installs: readonly Install[], skipped?: readonly string[]): string | null;
   /** The files in these folders that were built from the checkout. Absent if they cannot be told apart. */
   ownFiles?(place: Place, folders: readonly string[]): string[];
   /** The shell text for one command. @param isKept whether this machine has fetched its packages */

@@ -1,4 +1,4 @@
-/** npm, pnpm, Yarn, Bun and Deno. They cannot rebuild only the project's own part, so they run afresh or not at all. */
+/** npm, pnpm, Yarn, Bun and Deno. They run afresh or not at all. npm-scripts.ts has the one exception. */
 import { posix } from "node:path";
 import { shownPath } from "../../../git/paths/path-quote.ts";
 import { pathText } from "../../../merge/state.ts";
@@ -12,7 +12,7 @@ import { fieldsOf, isWithin, type NodePackage, packagesOf } from "./node-package
 const INSTALL_SCRIPT =
   /^(pnpm:devPreinstall|(pre|post)?(install|prepare|dependencies)|prepublish)$/;
 /** Install scripts that read nothing but manifests. */
-const BUILDS_NOTHING =
+export const BUILDS_NOTHING: RegExp =
   /^(npx )?(husky( install)?|simple-git-hooks|lefthook install|patch-package|only-allow \w+)?( \|\| true)?$/;
 const DEPENDENCY_FIELD = /^(\w*[dD]ependencies|overrides|resolutions|pnpm)$/;
 /** A version, in JSON, that names a file or folder. */
@@ -21,18 +21,18 @@ const LOCAL_VERSION = /:"([^"]*@)?(file:|portal:|exec:|\.\.?[/"])/;
 const PNPM_COPY = /type: directory|tarball: file:/;
 
 /** An image may set these for its application, and the manager would then omit the test tools. */
-const ENVIRONMENT = "unset NODE_ENV YARN_PRODUCTION NPM_CONFIG_PRODUCTION npm_config_production " +
+export const ENVIRONMENT: string = "unset NODE_ENV YARN_PRODUCTION NPM_CONFIG_PRODUCTION npm_config_production " +
   "NPM_CONFIG_OMIT npm_config_omit; export npm_config_audit=false npm_config_fund=false";
 
 const shown = (path: string): string => shownPath(pathText(path));
 const hasFlag = ({ words }: Install, flag: RegExp): boolean => words.some((one) => flag.test(one));
 
 /** Why installing this package reads its sources. */
-function whyBuilt(place: Place, one: NodePackage, runsScripts: boolean): string | null {
+function whyBuilt(place: Place, one: NodePackage, runsScripts: boolean, skipped: readonly string[]): string | null {
   const { folder, manifest } = one;
   const path = (name: string): string => posix.join(folder, name);
   const script = Object.entries(fieldsOf(manifest.scripts)).find(([name, run]) =>
-    INSTALL_SCRIPT.test(name) && !BUILDS_NOTHING.test(String(run))
+    INSTALL_SCRIPT.test(name) && !skipped.includes(name) && !BUILDS_NOTHING.test(String(run))
   );
   if (script && runsScripts) return `${shown(path("package.json"))} has the script ${script[0]}`;
   if (runsScripts && place.files.glance(path("binding.gyp")) !== null) {
@@ -56,7 +56,7 @@ function submoduleOf(place: Place, packages: readonly NodePackage[]): string | u
 }
 
 /** Prisma generates its client when it is installed, but some installs skip that or take it from a cache. */
-function prismaCommands(install: Install, place: Place): string[] {
+export function prismaCommands(install: Install, place: Place): string[] {
   const runners: Partial<Record<Install["manager"], string>> = {
     pnpm: "pnpm exec",
     yarn: "yarn run",
@@ -109,14 +109,14 @@ export const node: Family = {
           .map((path) => [path, place.files.glance(path)?.mode, /^#!.*/.exec(read(place, path))]);
       }),
     ),
-  whyAgain(place, installs) {
+  whyAgain(place, installs, skipped = []) {
     for (const install of installs) {
       if (install.manager === "deno" && hasFlag(install, /^(-e|--entrypoint)$/)) {
         return "Deno reads the imports of the sources";
       }
       const packages = packagesOf(place, [install]);
       const runsScripts = !hasFlag(install, /^--ignore-scripts(=true)?$/);
-      const why = packages.map((one) => whyBuilt(place, one, runsScripts)).find(Boolean);
+      const why = packages.map((one) => whyBuilt(place, one, runsScripts, skipped)).find(Boolean);
       if (why) return why;
       const submodule = submoduleOf(place, packages);
       if (submodule !== undefined) return `the submodule ${shown(submodule)} has a package`;

@@ -18,17 +18,18 @@ import { pathMatcher } from "../../settings/path-patterns.ts";
 import { quietly } from "../checkouts/quietly.ts";
 import { type Family, named, type Place } from "./family.ts";
 import { node, programsFor } from "./node.ts";
+import { type Split, splitOf } from "./npm-scripts.ts";
 import { others } from "./others.ts";
 import { activationFor, BUILD_FILE, python } from "./python.ts";
-import { entriesOf, readSeals, removeUntracked, restore, type Seal, writeSeals } from "./seal.ts";
+import { entriesOf, isIntact, readSeals, removeUntracked, restore, type Seal, writeSeals } from "./seal.ts";
 
 const FAMILIES = [others, node, python];
 const familyOf = ({ manager }: Install): Family =>
   FAMILIES.find(({ managers }) => managers.includes(manager))!;
 
-const groupsOf = (installs: readonly Install[]): Pick<Part, "family" | "own">[] =>
+const groupsOf = (installs: readonly Install[], split?: Split | null): Pick<Part, "family" | "own">[] =>
   [...new Set(installs.map(familyOf))].map((family) => (
-    { family, own: installs.filter((one) => familyOf(one) === family) }
+    { family: family === node && split ? split.family : family, own: installs.filter((one) => familyOf(one) === family) }
   ));
 
 /** The name of the seal for uncommitted lock files and downloads. A family's seal has the name of its first manager. */
@@ -38,10 +39,8 @@ const RESOLVED = "resolved";
 export const preludeOf = (command: string, installs: readonly Install[]): string =>
   programsFor(command, installs) + activationFor(command, installs);
 
-function scriptOf(install: Install, place: Place, isKept: boolean): string {
-  const cd = install.folder === "" ? "" : `cd ${shellWord(`./${install.folder}`)} || exit; `;
-  return cd + familyOf(install).script(install, place, isKept);
-}
+const inFolder = ({ folder }: Install, script: string): string =>
+  folder === "" ? script : `cd ${shellWord(`./${folder}`)} || exit; ${script}`;
 
 /** What {@link prepareInstalls} would run for one of the installs. It changes nothing. */
 export function describeInstall(
@@ -49,16 +48,21 @@ export function describeInstall(
   installs: readonly Install[],
   place: Place,
 ): { first: string; later: string | null; why: string | null } {
-  const family = familyOf(install);
+  const split = install === installs.at(-1) ? splitOf(place, installs) : null;
+  const family = split?.family ?? familyOf(install);
+  const scriptOf = (isKept: boolean) => inFolder(install, family.script(install, place, isKept));
+  if (split) {
+    const later = inFolder(install, split.scripts);
+    return { first: `(${scriptOf(false)}) && (${later})`, later, why: "the package's own scripts may read any file" };
+  }
   const why = family.whyAgain(place, installs.filter((one) => familyOf(one) === family));
-  const later = why === null ? null : scriptOf(install, place, true);
-  return { first: scriptOf(install, place, false), later, why };
+  return { first: scriptOf(false), later: why === null ? null : scriptOf(true), why };
 }
 
 export interface InstallStep {
   readonly install: Install;
   /** Call it once the steps before it have run. */
-  script(): string;
+  script(written: Written): string;
   /** Only the checkout's own packages are missing. */
   readonly isRepeat: boolean;
 }
@@ -102,7 +106,8 @@ export function prepareInstalls(
 ): InstallPlan {
   const { root } = place.files;
   const reopened = (): Place => ({ ...place, files: openWorkTree(root) });
-  const groups = groupsOf(installs);
+  const split = splitOf(place, installs);
+  const groups = groupsOf(installs, split);
   const { byName, writtenMs } = readSeals(root);
   const seals: Record<string, Seal | undefined> = holds ? { ...byName } : {};
 
@@ -138,7 +143,7 @@ export function prepareInstalls(
 
   const steps = installs.flatMap((install): InstallStep[] => {
     const { family, isKept, isRepeat, why } = parts.find(({ own }) => own.includes(install))!;
-    const script = () => scriptOf(install, reopened(), family.ownFiles ? isKept : holds);
+    const script = () => inFolder(install, family.script(install, reopened(), family.ownFiles ? isKept : holds));
     return why === null ? [] : [{ install, script, isRepeat }];
   });
 
@@ -151,7 +156,21 @@ export function prepareInstalls(
     }
     writeSeals(root, seals);
   }
-  return { steps, notes: holds ? parts.map(noteOf) : [], seal };
+  const notes = holds ? parts.map((part) => noteOf(part, part.family === split?.family)) : [];
+  if (split === null) return { steps, notes, seal };
+
+  // The scripts run after the seal, so the next run treats what they write like the work of a check.
+  const [install, { isKept }] = [installs.at(-1)!, parts.at(-1)!];
+  function script(written: Written): string {
+    seal(written);
+    return inFolder(install, split!.scripts);
+  }
+  function noteEdits(): void {
+    if (isKept || isIntact(reopened(), seals.npm!, writtenMs)) return;
+    const whyAgain = "its scripts change installed packages";
+    writeSeals(root, { ...seals, npm: { whyAgain, entries: [] } });
+  }
+  return { steps: [...steps, { install, script, isRepeat: isKept }], notes, seal: noteEdits };
 }
 
 function sealOf(
@@ -182,8 +201,9 @@ function sealOf(
   return { conditions, rewritten, entries: entriesOf(place, folders, built) };
 }
 
-function noteOf({ own, isKept, why }: Part): string {
+function noteOf({ own, isKept, why }: Part, isSplit: boolean): string {
   const what = own.map(({ text }) => text).join(" and ");
+  if (isKept && isSplit) return `keeping the packages, and running the scripts of ${what}`;
   if (why === null) return `${what} has nothing to do`;
   return isKept ? `keeping the packages, and running ${what}` : `running ${what}, because ${why}`;
 }

@@ -109,7 +109,7 @@ async function runInstalls(
   async function runSteps(): Promise<Failure | null> {
     for (const { install, script, isRepeat } of steps) {
       const before = isRepeat ? null : new Set(transientPaths(job, check));
-      const step = { ...stepOf(check), command: install.text, script: script(), isRepeat };
+      const step = { ...stepOf(check), command: install.text, script: script(written), isRepeat };
       const failure = await host.runStep(step);
       if (failure !== null) return failure;
       if (before) {
