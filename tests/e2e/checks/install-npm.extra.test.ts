@@ -13,7 +13,9 @@ import { scenario } from "../harness/scenario.ts";
 import { installingProject } from "./installing.ts";
 
 /** `dep` is a test tool with a program. Its install script counts the installs, and then runs `script`. */
-async function npmProject({ script = ":", scripts = {}, files = {}, install = "npm install" } = {}) {
+async function npmProject(
+  { script = ":", scripts = {}, files = {}, install = "npm install" } = {},
+) {
   const [shared, HOME] = [tempDir(), tempDir()];
   const postinstall = `echo >>${shared}/installs; ${script}`;
   const dep = { name: "dep", version: "1.0.0", bin: "dep.sh", scripts: { postinstall } };
@@ -103,14 +105,17 @@ scenario("the project's script builds from each commit, and the packages stay", 
 
 scenario("a script never finds what it wrote into node_modules in an earlier run", async () => {
   const adds = "test ! -e node_modules/built && echo >node_modules/built";
-  const patches = "! grep patched node_modules/dep/dep.sh && echo : patched >>node_modules/dep/dep.sh";
+  const patches =
+    "! grep patched node_modules/dep/dep.sh && echo : patched >>node_modules/dep/dep.sh";
   const files = { "prepare.sh": adds, "check.sh": "test -e node_modules/built" };
   const { installs, lands } = await npmProject({ scripts: PREPARES, files });
   assert.ok(await lands({}));
   assert.ok(await lands({}));
   assert.equal(installs(), 1);
   assert.equal(await lands({ "prepare.sh": "" }), false);
-  assert.ok(await lands({ "prepare.sh": patches, "check.sh": "grep patched node_modules/dep/dep.sh" }));
+  assert.ok(
+    await lands({ "prepare.sh": patches, "check.sh": "grep patched node_modules/dep/dep.sh" }),
+  );
   assert.ok(await lands({}));
   assert.equal(await lands({ "prepare.sh": "" }), false);
   assert.ok(await lands({ "prepare.sh": "rm node_modules/dep/package.json", "check.sh": "" }));
@@ -125,14 +130,17 @@ for (
   ]
 ) {
   scenario(`the scripts get the order and variables of ${install} ${npmrc}`, async () => {
-    const variables = "^(A|NODE|NODE_ENV|npm_(command|lifecycle_.*|package_(name|version)|config_(omit|ignore.*|script.*)))=";
-    const logs = `echo "$0 it's $(ls -A node_modules)" >>log; env | grep -E '${variables}' | sort >>log`;
+    const variables =
+      "^(A|NODE|NODE_ENV|npm_(command|lifecycle_.*|package_(name|version)|config_(omit|ignore.*|script.*)))=";
+    const logs =
+      `echo "$0 it's $(ls -A node_modules)" >>log; env | grep -E '${variables}' | sort >>log`;
     const names = ["postprepare", "prepare", "preprepare", "prepublish", "postinstall", "install"];
     const scripts = Object.fromEntries([...names, "postprepublish"].map((name) => [name, logs]));
     const files = { ".npmrc": npmrc, ".gitignore": "node_modules\nlog\n" };
     const { agent, shared, lands } = await npmProject({ install, scripts, files });
     const { NODE_ENV: _, ...env } = agent.env;
-    const shell = `npm install --ignore-scripts && rm -r node_modules && ${install} && touch log && mv log ${shared}`;
+    const shell =
+      `npm install --ignore-scripts && rm -r node_modules && ${install} && touch log && mv log ${shared}`;
     await promisify(exec)(shell, { cwd: agent.dir, env });
     assert.equal(fs.readFileSync(join(shared, "log")).length > 0, !npmrc.includes("ignore"));
     const verify = [`touch log && diff log ${shared}/log && test ! -e .agentq-shell`];
@@ -165,7 +173,10 @@ for (
     const { agent, goOffline, lands } = await npmProject({ ...options, files });
     const { isReady, warnings } = await runJson(agent, ["warm"]);
     assert.equal(isReady, false);
-    assert.match(warnings.join(), /because (package.json has the script preinstall|its scripts change|it writes copy)/);
+    assert.match(
+      warnings.join(),
+      /because (package.json has the script preinstall|its scripts change|it writes copy)/,
+    );
     goOffline();
     assert.ok(await lands({ source: "also good" }));
     assert.equal(await lands({ source: "bad" }), false);

@@ -38,9 +38,17 @@ test("an install runs again only for the packages that it covers", () => {
       ["npm install a", { "package.json": BUILDS }, /script prepare/],
       ["yarn", { "package.json": BUILDS }, /script prepare/],
       ["npm ci", { "package.json": BUILDS, "binding.gyp": "" }, /script prepare/],
-      ["npm ci", { "package.json": { ...BUILDS, dependencies: { a: "file:a" } } }, /script prepare/],
+      [
+        "npm ci",
+        { "package.json": { ...BUILDS, dependencies: { a: "file:a" } } },
+        /script prepare/,
+      ],
       ["npm ci", { "package.json": { scripts: { prepare: "tsc", env: "a" } } }, /script prepare/],
-      ["npm ci", { "package.json": { scripts: { prepare: "tsc", dependencies: "a" } } }, /script prepare/],
+      [
+        "npm ci",
+        { "package.json": { scripts: { prepare: "tsc", dependencies: "a" } } },
+        /script prepare/,
+      ],
       ["npm ci", { "package.json": `\ufeff${JSON.stringify(BUILDS)}` }, /own scripts/],
       ["npm ci --ignore-scripts", { "package.json": BUILDS }, null],
       ["npm ci", { "package.json": {}, "binding.gyp": "" }, /binding.gyp/],
@@ -72,7 +80,8 @@ test("an install runs again only for the packages that it covers", () => {
 test("a package's scripts get a fresh install if node_modules is a cache, or another install follows", () => {
   const [npm, uv] = ["npm ci", "uv sync"].map(parseInstall);
   const top = checkout({ "package.json": BUILDS });
-  const why = (installs, cache) => describeInstall(npm, installs, placeOf(top, ["package.json"], cache)).why;
+  const why = (installs, cache) =>
+    describeInstall(npm, installs, placeOf(top, ["package.json"], cache)).why;
   assert.match(why([uv, npm], ["node_modules/.cache"]), /own scripts/);
   assert.match(why([npm], ["node_modules"]), /script prepare/);
   assert.match(why([npm, uv], []), /script prepare/);

@@ -21,14 +21,20 @@ const LOCAL_VERSION = /:"([^"]*@)?(file:|portal:|exec:|\.\.?[/"])/;
 const PNPM_COPY = /type: directory|tarball: file:/;
 
 /** An image may set these for its application, and the manager would then omit the test tools. */
-export const ENVIRONMENT: string = "unset NODE_ENV YARN_PRODUCTION NPM_CONFIG_PRODUCTION npm_config_production " +
+export const ENVIRONMENT: string =
+  "unset NODE_ENV YARN_PRODUCTION NPM_CONFIG_PRODUCTION npm_config_production " +
   "NPM_CONFIG_OMIT npm_config_omit; export npm_config_audit=false npm_config_fund=false";
 
 const shown = (path: string): string => shownPath(pathText(path));
 const hasFlag = ({ words }: Install, flag: RegExp): boolean => words.some((one) => flag.test(one));
 
 /** Why installing this package reads its sources. */
-function whyBuilt(place: Place, one: NodePackage, runsScripts: boolean, skipped: readonly string[]): string | null {
+function whyBuilt(
+  place: Place,
+  one: NodePackage,
+  runsScripts: boolean,
+  skipped: readonly string[],
+): string | null {
   const { folder, manifest } = one;
   const path = (name: string): string => posix.join(folder, name);
   const script = Object.entries(fieldsOf(manifest.scripts)).find(([name, run]) =>

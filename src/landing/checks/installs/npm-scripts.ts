@@ -48,8 +48,13 @@ export function splitOf(place: Place, installs: readonly Install[]): Split | nul
   const setting = (name: string): string => `"$(${npm} config get ${name}${flags})"`;
   const findShell = `shell=${setting("script-shell")}; test "\${shell:-null}" != null || shell=sh`;
   const skips = `case $npm_lifecycle_event in ${events.join("|")}) test -e ${SHELL} && exit;; esac`;
-  const lines = ["#!/bin/sh", skips, 'npm_config_script_shell=$AGENTQ_SHELL exec "$AGENTQ_SHELL" "$@"'];
-  const command = `${findShell}; printf '%s\\n' ${lines.map((line) => shellWord(line)).join(" ")} >${SHELL} && ` +
+  const lines = [
+    "#!/bin/sh",
+    skips,
+    'npm_config_script_shell=$AGENTQ_SHELL exec "$AGENTQ_SHELL" "$@"',
+  ];
+  const command =
+    `${findShell}; printf '%s\\n' ${lines.map((line) => shellWord(line)).join(" ")} >${SHELL} && ` +
     `chmod +x ${SHELL} && AGENTQ_SHELL=$shell ${install.command} --script-shell="$PWD"/${SHELL} && rm ${SHELL}`;
   // `npm run NAME` would add pre and post scripts, and would not tell the script that this is an install.
   const runs = events.map((name) => {

@@ -21,15 +21,29 @@ import { node, programsFor } from "./node.ts";
 import { type Split, splitOf } from "./npm-scripts.ts";
 import { others } from "./others.ts";
 import { activationFor, BUILD_FILE, python } from "./python.ts";
-import { entriesOf, isIntact, readSeals, removeUntracked, restore, type Seal, writeSeals } from "./seal.ts";
+import {
+  entriesOf,
+  isIntact,
+  readSeals,
+  removeUntracked,
+  restore,
+  type Seal,
+  writeSeals,
+} from "./seal.ts";
 
 const FAMILIES = [others, node, python];
 const familyOf = ({ manager }: Install): Family =>
   FAMILIES.find(({ managers }) => managers.includes(manager))!;
 
-const groupsOf = (installs: readonly Install[], split?: Split | null): Pick<Part, "family" | "own">[] =>
+const groupsOf = (
+  installs: readonly Install[],
+  split?: Split | null,
+): Pick<Part, "family" | "own">[] =>
   [...new Set(installs.map(familyOf))].map((family) => (
-    { family: family === node && split ? split.family : family, own: installs.filter((one) => familyOf(one) === family) }
+    {
+      family: family === node && split ? split.family : family,
+      own: installs.filter((one) => familyOf(one) === family),
+    }
   ));
 
 /** The name of the seal for uncommitted lock files and downloads. A family's seal has the name of its first manager. */
@@ -53,7 +67,11 @@ export function describeInstall(
   const scriptOf = (isKept: boolean) => inFolder(install, family.script(install, place, isKept));
   if (split) {
     const later = inFolder(install, split.scripts);
-    return { first: `(${scriptOf(false)}) && (${later})`, later, why: "the package's own scripts may read any file" };
+    return {
+      first: `(${scriptOf(false)}) && (${later})`,
+      later,
+      why: "the package's own scripts may read any file",
+    };
   }
   const why = family.whyAgain(place, installs.filter((one) => familyOf(one) === family));
   return { first: scriptOf(false), later: why === null ? null : scriptOf(true), why };
@@ -143,7 +161,8 @@ export function prepareInstalls(
 
   const steps = installs.flatMap((install): InstallStep[] => {
     const { family, isKept, isRepeat, why } = parts.find(({ own }) => own.includes(install))!;
-    const script = () => inFolder(install, family.script(install, reopened(), family.ownFiles ? isKept : holds));
+    const script = () =>
+      inFolder(install, family.script(install, reopened(), family.ownFiles ? isKept : holds));
     return why === null ? [] : [{ install, script, isRepeat }];
   });
 
