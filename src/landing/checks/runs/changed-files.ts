@@ -14,6 +14,7 @@ import {
   workTreeSettings,
 } from "../../../git/worktree/work-tree-settings.ts";
 import { pathText } from "../../../merge/state.ts";
+import { abridged } from "../../../platform/format.ts";
 import { CONFIG_FILE, type Regenerate } from "../../settings/branch-config.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import type { FilledCheckout } from "./checkout-state.ts";
@@ -67,10 +68,9 @@ export function changedFiles(checkout: FilledCheckout): string[] {
 }
 
 export function nameFiles(files: readonly FileChange[]): string {
-  const names = files.toSorted((a, b) => a.path < b.path ? -1 : 1).slice(0, MAX_NAMED)
+  const names = files.toSorted((a, b) => a.path < b.path ? -1 : 1)
     .map(({ path, how }) => shownPath(pathText(path)) + (how ? ` (${how})` : ""));
-  const more = files.length > names.length ? ` and ${files.length - names.length} more` : "";
-  return names.join(", ") + more;
+  return abridged(names, MAX_NAMED);
 }
 
 const describeChanges = (paths: readonly string[]): string =>

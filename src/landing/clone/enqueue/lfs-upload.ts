@@ -14,6 +14,7 @@ import {
 } from "../../../git/transport/remote.ts";
 import type { Login, Origin } from "../../../git/types.ts";
 import { throwIfAborted } from "../../../platform/clock.ts";
+import { counted } from "../../../platform/format.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import { withoutSecrets } from "../../../secrets/redactor.ts";
 import { isInstalled } from "../../settings/sandbox.ts";
@@ -41,9 +42,7 @@ export async function uploadLfs(
   { ids, incomplete }: { readonly ids: readonly string[]; readonly incomplete: string | null },
   { signal, onNote }: PushTarget,
 ): Promise<void> {
-  const what = incomplete
-    ? "Git LFS content"
-    : `${ids.length} Git LFS object${ids.length === 1 ? "" : "s"}`;
+  const what = incomplete ? "Git LFS content" : counted(ids.length, "Git LFS object");
   const failure = (why: string, hint?: string) =>
     new AgentqError(
       "lfs-upload-failed",

@@ -4,6 +4,7 @@ import { isTreeMode } from "../../../git/objects/tree.ts";
 import { shownPath } from "../../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
+import { abridged } from "../../../platform/format.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { groupBy } from "../../../platform/group-by.ts";
 import type { CommitDocument } from "./schemas.ts";
@@ -50,6 +51,5 @@ export function addedInMerge(
 }
 
 function lineOf(label: string, entries: readonly string[]): string[] {
-  const more = entries.length > LISTED ? ` and ${entries.length - LISTED} more` : "";
-  return entries.length === 0 ? [] : [`${label}: ${entries.slice(0, LISTED).join(", ")}${more}`];
+  return entries.length === 0 ? [] : [`${label}: ${abridged(entries, LISTED)}`];
 }
