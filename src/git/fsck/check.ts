@@ -14,7 +14,7 @@ import { type FsckSettings, readFsckSettings } from "./settings.ts";
 import { checkGitattributes, checkGitmodules } from "./special-files.ts";
 import { checkTree, rawEntries, type SpecialFiles } from "./tree.ts";
 import { formatOf, OID_PATTERN } from "../objects/object-format.ts";
-import { nullOn } from "../null-on.ts";
+import { orElse } from "../../errors.ts";
 
 export interface Received {
   /** The origin's configuration. */
@@ -171,4 +171,4 @@ const isOther = (mode: number) =>
   isGitlinkMode(mode) || ![0o040000, 0o100000, 0o120000].includes(mode & 0o170000);
 
 const typeOf = (objects: ObjectReader, oid: Oid): ObjectType | null =>
-  nullOn("object-missing", () => objects.stat(oid).type);
+  orElse(null, () => objects.stat(oid).type, "object-missing");

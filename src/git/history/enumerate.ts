@@ -8,7 +8,7 @@
  *
  * Each tree is compared with the same path in the parents, so an unchanged directory is neither read nor sent.
  */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, orElse } from "../../errors.ts";
 import { type CommitLinks, parseCommitLinks } from "../objects/commit.ts";
 import { commitQueue } from "./commit-queue.ts";
 import { asBuffer, wrongType } from "../objects/oid.ts";
@@ -16,7 +16,6 @@ import { isGitlinkMode, isTreeMode } from "../objects/tree.ts";
 import { EMPTY_LISTING, listTree, newEntries, type TreeListing } from "../objects/tree-listing.ts";
 import type { ObjectReader, ObjectType, Oid, RawObject } from "../types.ts";
 import { isEmptyTree, OID_PATTERN } from "../objects/object-format.ts";
-import { nullOn } from "../null-on.ts";
 
 const TAG_TARGET = new RegExp(`^object (${OID_PATTERN})\n`);
 
@@ -212,7 +211,7 @@ function readTree(objects: ObjectReader, oid: Oid, optional: boolean): TreeListi
 }
 
 const readOrNull = (objects: ObjectReader, oid: Oid): RawObject | null =>
-  nullOn("object-missing", () => objects.read(oid));
+  orElse(null, () => objects.read(oid), "object-missing");
 
 function tagTarget(data: Uint8Array, oid: Oid): Oid {
   const target = TAG_TARGET.exec(asBuffer(data).toString("latin1"))?.[1];

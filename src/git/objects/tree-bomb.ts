@@ -6,7 +6,7 @@ import { isEmptyTree } from "./object-format.ts";
 import { isTreeMode } from "./tree.ts";
 import { EMPTY_LISTING, listTree, type TreeListing, unsharedEntries } from "./tree-listing.ts";
 import type { ObjectReader, Oid } from "../types.ts";
-import { nullOn } from "../null-on.ts";
+import { orElse } from "../../errors.ts";
 
 /** The maximum number of paths that a candidate may add through repeated references to the same trees. */
 export const MAX_REPEATED_PATHS = 500_000;
@@ -58,5 +58,5 @@ function compare(
 function listingOf(objects: ObjectReader, tree: Oid | null): TreeListing {
   if (tree === null || isEmptyTree(tree)) return EMPTY_LISTING;
   const { data } = objects.read(tree);
-  return nullOn("repository-corrupt", () => listTree(data, tree)) ?? EMPTY_LISTING;
+  return orElse(EMPTY_LISTING, () => listTree(data, tree), "repository-corrupt");
 }

@@ -1,9 +1,8 @@
 /** Stores the new objects of a merged tree in a clone. */
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, orElse } from "../../errors.ts";
 import type { ObjectStore } from "./odb.ts";
 import { isGitlinkMode, isTreeMode, parseTree } from "./tree.ts";
 import type { ObjectReader, Oid } from "../types.ts";
-import { nullOn } from "../null-on.ts";
 import { throwIfMissing } from "./missing-blobs.ts";
 
 /**
@@ -22,7 +21,7 @@ export function storeTree(
   store.batch(() => {
     const add = (mode: number, oid: Oid): void => {
       if (isGitlinkMode(mode) || store.has(oid)) return;
-      const object = nullOn("object-missing", () => source.read(oid));
+      const object = orElse(null, () => source.read(oid), "object-missing");
       if (object === null) return void missing.add(oid);
       if (object.large) return store.writeChunked(object.large);
       const { type, data } = object;

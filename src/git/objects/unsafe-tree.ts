@@ -6,7 +6,7 @@ import { unsafeName } from "../paths/path-safety.ts";
 import { compareTreeEntries, isSymlinkMode, isTreeMode } from "./tree.ts";
 import { EMPTY_LISTING, listTree, type TreeListing, unsharedEntries } from "./tree-listing.ts";
 import type { ObjectReader, Oid } from "../types.ts";
-import { nullOn } from "../null-on.ts";
+import { orElse } from "../../errors.ts";
 
 /** The maximum path length on Linux, excluding the terminating NUL. */
 const LONGEST = 4095;
@@ -81,5 +81,5 @@ function unusableTarget(objects: ObjectReader, oid: Oid): string | null {
 /** Returns a tree's entries, or null if the object is not a well-formed tree. @throws `object-missing` */
 function listingOf(objects: ObjectReader, oid: Oid): TreeListing | null {
   const { type, data } = objects.read(oid);
-  return type === "tree" ? nullOn("repository-corrupt", () => listTree(data, oid)) : null;
+  return type === "tree" ? orElse(null, () => listTree(data, oid), "repository-corrupt") : null;
 }

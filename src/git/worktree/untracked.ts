@@ -9,7 +9,7 @@ import { childOf, foldingOf, nameOf, precomposed, spellingsOn } from "./spelling
 import { isDenied } from "./unreadable.ts";
 import { type Listed, parentOf, type WorkTree } from "./work-tree.ts";
 import { repositoryIgnores, workTreeFiles } from "./work-tree-settings.ts";
-import { nullOn } from "../null-on.ts";
+import { orElse } from "../../errors.ts";
 
 export type Tracked = Pick<TreeLeaf, "path" | "mode">;
 
@@ -110,9 +110,9 @@ export function isLinkedWorktree(files: WorkTree, path: string): boolean {
 /** HEAD of the repository whose work tree is the directory `path`, or null if it is an ordinary directory. */
 export function nestedHead(files: WorkTree, path: string): Head | null {
   if (files.glance(`${path}/.git`) === null) return null;
-  return nullOn("not-a-repository", () => {
+  return orElse(null, () => {
     const directory = `${files.root}/${pathFromBytes(path)}`;
     const { found } = enterRepository(`${directory}/.git`);
     return found && openRepository(directory, { found }).head();
-  });
+  }, "not-a-repository");
 }

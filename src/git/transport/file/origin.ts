@@ -4,7 +4,7 @@
  */
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { AgentqError, isAgentqError, orElse } from "../../../errors.ts";
 import { throwIfAborted } from "../../../platform/clock.ts";
 import { enterRepository } from "../../repository/discovery.ts";
 import { refInputs, repositoryInputs } from "../../repository/inputs.ts";
@@ -21,7 +21,6 @@ import { fetchedList } from "../../refs/fetched-list.ts";
 import { storePack } from "../../pack/pack-store.ts";
 import { tidyPacks } from "../../pack/pack-tidy.ts";
 import { assertSameFormat, formatIn, formatOf } from "../../objects/object-format.ts";
-import { nullOn } from "../../null-on.ts";
 
 /**
  * Opens the repository at `path`.
@@ -164,7 +163,7 @@ export function openFileOrigin(
         throwIfAborted(signal);
         const found = new Map<Oid, Uint8Array>();
         for (const oid of oids) {
-          const object = nullOn("object-missing", () => objects.read(oid));
+          const object = orElse(null, () => objects.read(oid), "object-missing");
           if (object?.type === "commit") found.set(oid, object.data);
         }
         return found;

@@ -3,7 +3,7 @@
  * push-outcome.ts interprets the response, and reading.ts lists refs and fetches.
  */
 import { Buffer } from "node:buffer";
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError, orElse } from "../../../errors.ts";
 import { abortReason, throwIfAborted } from "../../../platform/clock.ts";
 import { parseCommitLinks } from "../../objects/commit.ts";
 import { withoutCopied } from "../../history/copied-objects.ts";
@@ -26,7 +26,6 @@ import { assertSameFormat, formatOf, isZeroOid } from "../../objects/object-form
 import { advertisedFormat } from "./advertisement.ts";
 import type { RepeatRules } from "./rate-limit.ts";
 import { OutdatedPush, rulesForPush } from "./repeated-push.ts";
-import { nullOn } from "../../null-on.ts";
 
 /** A git-receive-pack that has sent its advertisement. */
 export interface PushSession {
@@ -138,7 +137,7 @@ export async function pushOver(
 
   // If the server has moved on, we would send all history unless we ask what it has.
   // We must also ask if the history ends first: a shallow clone cannot see that a commit below its boundary is on the branch.
-  const unasked = hasMovedOn ? null : nullOn("object-missing", () => requestWithout([]));
+  const unasked = hasMovedOn ? null : orElse(null, () => requestWithout([]), "object-missing");
   let request = unasked ?? await requestAfterAsking();
   if (unasked?.isLarge) {
     // We may have only a ref's newest commits, while a queue's older entries hold earlier submissions.

@@ -15,7 +15,7 @@ import type { Oid } from "../../../git/types.ts";
 import { copyIndex } from "../../../git/worktree/worktree-index.ts";
 import { takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
-import { quietly } from "./quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 const NAME = "agentq-git";
 

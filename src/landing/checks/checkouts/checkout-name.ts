@@ -7,7 +7,7 @@ import { basename, dirname, join } from "node:path";
 import { namesIn } from "../../../git/files.ts";
 import { readMark } from "../../../git/worktree/worktree-admin.ts";
 import { hash } from "../../../platform/hash.ts";
-import { quietly } from "./quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { removeNamed, SPARE } from "./unused-checkouts.ts";
 
 /** Up to 0.16, every project had this name. */

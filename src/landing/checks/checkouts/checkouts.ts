@@ -24,7 +24,7 @@ import { writingTo } from "../../../platform/fs/durable.ts";
 import { hash } from "../../../platform/hash.ts";
 import { isNoexec } from "../../../platform/fs/probe.ts";
 import { isReadOnly } from "../../../platform/fs/read-only.ts";
-import { quietly } from "./quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { recordOwner, sweepCheckouts, sweepPools } from "./unused-checkouts.ts";
 
 export { removeCheckout } from "./unused-checkouts.ts";

@@ -7,7 +7,7 @@ import { attempt } from "../../../errors.ts";
 import type { Env } from "../../../git/config/config-sources.ts";
 import { namesIn, readText } from "../../../git/files.ts";
 import { realPath } from "./checkouts.ts";
-import { quietly } from "./quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 /** The files in `site-packages` that point to a project's sources. */
 const EDITABLE = /\.(pth|egg-link)$|editable.*\.py$|^_[^_].*_impl.*\.py$/;

@@ -11,7 +11,7 @@ import { decodeSavedText } from "../../../platform/text.ts";
 import { secretsIn } from "../../../secrets/known-secrets.ts";
 import { branchConfigAt, readBranchConfig } from "../../settings/branch-config.ts";
 import { ignoredPaths } from "./ignored-paths.ts";
-import { quietly } from "./quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 export interface LocalFile {
   /** From the top of the checkout. */

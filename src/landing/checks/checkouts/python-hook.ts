@@ -5,7 +5,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { writingTo } from "../../../platform/fs/durable.ts";
-import { quietly } from "./quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 /** A folder or module of a clone, and the same one in the checkout. */
 export interface Source {

@@ -15,7 +15,7 @@ import { editableTargets, foldersBehind, ignoredInPackages } from "./editable-in
 import { ignoredPaths, type IsIgnored, trackedPaths } from "./ignored-paths.ts";
 import { type Found, ignoredEntries } from "./lent-tools.ts";
 import { HOOK_VARIABLE, type Source, writeHook } from "./python-hook.ts";
-import { quietly } from "./quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { addressOf } from "./shared-pool.ts";
 
 const SEARCH_PATHS = [

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { openWorkTree, type WorkTree } from "../../../git/worktree/work-tree.ts";
 import type { Install } from "../../settings/install.ts";
 import type { Manager } from "../../settings/managers.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 /** A checkout and the paths of its commit. */
 export interface Place {

@@ -6,7 +6,7 @@ import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import type { Install } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { named, type Place, read } from "./family.ts";
 
 type Fields = Readonly<Record<string, unknown>>;

@@ -15,7 +15,7 @@ import { byteString, fsPath } from "../../../platform/fs/path-bytes.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import { type Install, locksOf, manifestsOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { type Family, named, type Place } from "./family.ts";
 import { node, programsFor } from "./node.ts";
 import { type Split, splitOf } from "./npm-scripts.ts";

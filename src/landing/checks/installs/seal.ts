@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import type { Place } from "./family.ts";
 
 /** The kind of a path with its size or target, and the time of a file. */

@@ -20,7 +20,7 @@ import {
   SET_FLAG,
 } from "../../../platform/process/marked.ts";
 import { parseInstall } from "../../settings/install.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import type { Job } from "./job.ts";
 import { readJson } from "./state-files.ts";
 import type { Step } from "./step.ts";

@@ -12,7 +12,7 @@ import { nodeChildProcess } from "../../../platform/builtins.ts";
 import { helperCommand, RUN_ARGUMENT } from "../../../platform/process/self.ts";
 import { shell } from "../../../platform/process/shell.ts";
 import { handOver } from "./locks.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import type { Assignment } from "./supervise.ts";
 
 export interface Detached {

@@ -12,7 +12,7 @@ import { redact } from "../../../git/transport/redaction.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { listNewFiles, type RunCheckout } from "./checkout-state.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { keptFolderOf, keptRecordOf, LOG_LIMITS, readKeptRecord } from "./logs.ts";
 import type { Check } from "./types.ts";
 

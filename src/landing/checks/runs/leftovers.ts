@@ -3,7 +3,7 @@
  * run, so that it also survives a kill. After a stop it stays until a run passes, because a refusal shows only the last retry.
  */
 import fs from "node:fs";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import type { LocalRun } from "./types.ts";
 
 export const MARK_SUFFIX = ".unfinished";

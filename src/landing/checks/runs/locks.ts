@@ -20,7 +20,7 @@ import { systemClock } from "../../../platform/clock.ts";
 import { randomBytes } from "../../../platform/hash.ts";
 import { hostProbe, processIdentity } from "../../../platform/process/host.ts";
 import { endedLives, showLife } from "../../../platform/process/liveness.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 export interface Lock {
   readonly path: string;

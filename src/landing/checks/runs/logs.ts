@@ -10,7 +10,7 @@ import { attempt } from "../../../errors.ts";
 import { readAt, withFile } from "../../../git/files.ts";
 import { errnoOf, ioError } from "../../../platform/fs/durable.ts";
 import { randomBytes } from "../../../platform/hash.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { readJson } from "./state-files.ts";
 
 const MIB = 1024 * 1024;

@@ -1,7 +1,7 @@
 /** How the checks that a ticket adds to `agentq.json` have ended. The file lies beside the run's log, and is pruned like one. */
 import fs from "node:fs";
 import * as z from "zod/mini";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { isRunId, logPath } from "./logs.ts";
 import { readJson } from "./state-files.ts";
 import type { Step } from "./step.ts";

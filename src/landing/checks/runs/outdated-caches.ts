@@ -15,7 +15,7 @@ import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { isLockFile } from "../../../merge/gate/exemptions.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { differences } from "../checkouts/traits.ts";
 import { type FilledCheckout, trackedIn } from "./checkout-state.ts";
 import { madeBy, readReceipt, receiptPath } from "./setup-receipt.ts";

@@ -12,7 +12,7 @@ import { fsPath } from "../../../platform/fs/path-bytes.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { fileOfCheck } from "../checkouts/check-repository.ts";
 import type { Job } from "./job.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import type { Redact } from "./output.ts";
 import type { Check, Reads } from "./types.ts";
 

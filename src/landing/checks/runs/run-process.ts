@@ -4,7 +4,7 @@
  */
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { type Assignment, supervise } from "./supervise.ts";
 
 /** @returns the exit code */

@@ -6,7 +6,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { hash } from "../../../platform/hash.ts";
 import type { CommandResult } from "../../../platform/process/process.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 /** Ends an attempt whose last command must not count as passed. */
 export class Signalled extends Error {}

@@ -13,7 +13,7 @@ import * as z from "zod/mini";
 import { attempt } from "../../../errors.ts";
 import { namesIn } from "../../../git/files.ts";
 import { hash, randomBytes } from "../../../platform/hash.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { readJson } from "./state-files.ts";
 
 /** By the age of its file: when a waiter touches it, stops holding others up, and loses its place. */

@@ -26,7 +26,7 @@ import { removeCheckout, SPARE } from "../checkouts/unused-checkouts.ts";
 import { sealPath } from "../installs/seal.ts";
 import { readCacheState } from "./cache-state.ts";
 import { type Checkout, type FilledCheckout, trackedIn } from "./checkout-state.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { forgetSetup, madeBy, readReceipt, receiptPath, receiptSchema } from "./setup-receipt.ts";
 import { readJson, readText } from "./state-files.ts";
 import type { Check } from "./types.ts";

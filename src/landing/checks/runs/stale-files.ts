@@ -7,7 +7,7 @@ import { fsPath } from "../../../platform/fs/path-bytes.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { compareTracked, type FileChange, nameFiles } from "./changed-files.ts";
 import { listNewFiles, type RunCheckout } from "./checkout-state.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import type { Check } from "./types.ts";
 
 /** The files of one generator that differ from the commit. */

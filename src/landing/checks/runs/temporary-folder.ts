@@ -9,7 +9,7 @@ import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { hash, randomBytes } from "../../../platform/hash.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import { realPath, removeCheckout } from "../checkouts/checkouts.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 /** It is short, because the path of a Unix socket may have only about 100 bytes. */
 export const FOLDER_NAME = /^aq[0-9a-z]{4}$/;

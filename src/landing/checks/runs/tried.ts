@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { attempt } from "../../../errors.ts";
 import { readText } from "../../../git/files.ts";
 import { hash } from "../../../platform/hash.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import type { Job } from "./job.ts";
 import type { RunRequest } from "./types.ts";
 

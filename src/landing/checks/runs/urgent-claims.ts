@@ -6,7 +6,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../../git/files.ts";
 import { randomBytes } from "../../../platform/hash.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 const VALID_MS = 15_000;
 

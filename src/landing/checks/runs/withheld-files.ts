@@ -3,7 +3,7 @@ import fs from "node:fs";
 import { isAbsolute, join, relative } from "node:path";
 import { openRepository } from "../../../git/repository/repository.ts";
 import { ignoredPaths } from "../checkouts/ignored-paths.ts";
-import { quietly } from "../checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import type { Replaced } from "../checkouts/search-paths.ts";
 
 const MISSING = /not found|no such file|cannot find/i;

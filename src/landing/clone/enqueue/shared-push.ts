@@ -19,7 +19,7 @@ import {
   writeFileSync,
 } from "node:fs";
 import { join } from "node:path";
-import { quietly } from "../../checks/checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { stateOf } from "../outbox/state.ts";
 import { hashObject } from "../../../git/objects/oid.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";

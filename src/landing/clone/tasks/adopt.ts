@@ -10,12 +10,12 @@ import {
 import { hash } from "../../../platform/hash.ts";
 import type { SubmitPlace } from "../outbox/matching.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
-import { holds, orElse, unlandedCommits } from "./holdings.ts";
+import { holds, unlandedCommits } from "./holdings.ts";
 import { taskFlagsOf, union } from "./inherit.ts";
 import { subjectsOf } from "./new-work.ts";
 import type { TaskStore } from "./store.ts";
 import { isInQueue, isOnBranch, type Task } from "./task.ts";
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError, orElse } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { marksOf } from "../../integrate/provenance/commits.ts";

@@ -2,12 +2,13 @@
  * Finds the copies of queued tasks that an amend, a rebase or a rebuild has left in HEAD. They are not unfinished work:
  * if they came back after a repair, the next `submit` would queue them in its place.
  */
+import { orElse } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { recordedIn } from "../../integrate/provenance/headers.ts";
 import { lineagesOf } from "../../integrate/provenance/originals.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
-import { endOf, type Holding, holdingsAt, holds, orElse } from "./holdings.ts";
+import { endOf, type Holding, holdingsAt, holds } from "./holdings.ts";
 import { subjectsOf } from "./new-work.ts";
 import { isOutdated, type Position } from "./position.ts";
 import { isWhole } from "./relate.ts";

@@ -34,8 +34,6 @@ export interface Holding {
 export const endOf = ({ commits }: Holding): Oid => commits.at(-1)!;
 
 /** A shallow or partial clone may lack objects, which must not stop a submit. */
-export { orElse };
-
 export const holds = ({ objects }: Repository, commit: Oid, ancestor: Oid): boolean =>
   orElse(false, () => isAncestor(objects, ancestor, commit));
 

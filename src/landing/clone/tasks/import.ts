@@ -1,5 +1,5 @@
 /** Makes a clone's records of tasks from the origin, so that `reopen` and `submit` work on them as on its own. */
-import { isAgentqError } from "../../../errors.ts";
+import { isAgentqError, orElse } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { landingsOf } from "../../queue/chain/early.ts";
@@ -10,7 +10,7 @@ import { requestOf } from "../outbox/request.ts";
 import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
 import { alternativesIn, originalOf } from "./alternatives.ts";
 import { taskQueueOf } from "./events.ts";
-import { holds, orElse, unlandedCommits } from "./holdings.ts";
+import { holds, unlandedCommits } from "./holdings.ts";
 import { taskFlagsOf, union } from "./inherit.ts";
 import { isUnfinished, type Ledger, parentLink, type SharedTask } from "./ledger/derive.ts";
 import type { QueueView } from "./ledger/read.ts";

@@ -1,4 +1,5 @@
 /** Says which version of a task a commit holds. Admission, `reopen` and requeueing all ask here. */
+import { orElse } from "../../../errors.ts";
 import { commitsBetween } from "../../../git/history/history.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -8,7 +9,7 @@ import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
 import { amendsSince, lineagesOf } from "../../integrate/provenance/originals.ts";
 import { cloneHistory, type Rewrite, rewrittenCommits } from "../../integrate/provenance/reflog.ts";
 import { ownChange, taskHistory } from "./change.ts";
-import { endOf, type Holding, holdingsAt, holds, orElse } from "./holdings.ts";
+import { endOf, type Holding, holdingsAt, holds } from "./holdings.ts";
 import { isHeld } from "./relate.ts";
 import type { Task } from "./task.ts";
 

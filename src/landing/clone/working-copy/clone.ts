@@ -22,7 +22,7 @@ import type { Oid, Origin } from "../../../git/types.ts";
 import { isZeroOid, SHA1 } from "../../../git/objects/object-format.ts";
 import { absolutePath } from "../../../platform/fs/directory.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
-import { quietly } from "../../checks/checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 import { buildInPlace, finishMove, UNFINISHED_CLONE } from "./destination.ts";
 import { defaultBranchOfClone } from "./first-branch.ts";
 import type { CloneDocument } from "./schemas.ts";

@@ -1,4 +1,5 @@
 /** Tells the agent's unfinished commits from those that it has only fetched. */
+import { orElse } from "../../../errors.ts";
 import { parseIdentity } from "../../../git/objects/identity.ts";
 import { readReflog } from "../../../git/refs/reflog.ts";
 import { isRefName } from "../../../git/refs/ref-name.ts";
@@ -11,7 +12,7 @@ import { lineagesOf } from "../../integrate/provenance/originals.ts";
 import { cloneHistory } from "../../integrate/provenance/reflog.ts";
 import { identityLine } from "./identity.ts";
 import { editsInMerge } from "../tasks/change.ts";
-import { holds, isMerge, orElse } from "../tasks/holdings.ts";
+import { holds, isMerge } from "../tasks/holdings.ts";
 import type { Position } from "../tasks/position.ts";
 import { lastSeenTip, trackedBy } from "./switch/lines.ts";
 

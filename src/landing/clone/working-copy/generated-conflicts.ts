@@ -6,7 +6,7 @@ import { type LostEdit, lostEdits } from "../../../merge/lost-edits.ts";
 import { mergeTexts } from "../../../merge/text/merge3.ts";
 import { looksBinary } from "../../../merge/tree/content.ts";
 import { groupBy } from "../../../platform/group-by.ts";
-import { quietly } from "../../checks/checkouts/quietly.ts";
+import { quietly } from "../../../platform/quietly.ts";
 
 /** A version is undefined if that side lacks the file. */
 export interface GeneratedConflict {
