@@ -35,6 +35,15 @@ test("pre-push gets git's arguments, and a rejection neither publishes nor withd
     assert.deepEqual([files(), calls(ada).length], [["one", "theirs"], 2]);
   }));
 
+test("a hook that lacks a program gets the advice to install it", () =>
+  withWorld(async ({ ada }) => {
+    hook(ada, ".git/hooks/pre-push", "absent-tool check");
+    await ada("save One one");
+    const { error } = await ada.json("submit");
+    assert.match(error.details.output, /absent-tool/);
+    assert.match(error.hint, /Install what its output names/);
+  }));
+
 test("pre-push runs once, also if the origin is away at first", () =>
   withWorld(async ({ ada, offline, files }) => {
     hook(ada, ".git/hooks/pre-push", `${RECORD}\ntest ! -e bad`);

@@ -34,6 +34,25 @@ test("new content at a removed path stops a commit, and both answers work", () =
     assert.equal(git(origin, "ls-tree", "main", "local"), "");
   }));
 
+test("a new file in the place of a moved one lands, but not an untracked one that was copied", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada("echo code > old; git add old; save Start local; git push; sleep 0.05");
+    await ada("git mv old new; echo shim > old; agentq submit -m Move");
+    assert.deepEqual(["old", "new"].map((name) => git(origin, "show", `main:${name}`)), [
+      "shim",
+      "code",
+    ]);
+    await ada("cp local example; git add example; git rm -q --cached local; echo private > local");
+    await ada("agentq submit -m Untrack", 2);
+  }));
+
+test("a staged mode that chmod has taken back does not land", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada("save Start run; git push; chmod +x run; git add run; sleep 0.05; chmod -x run");
+    await ada("echo 1 > one; agentq submit -m One; test ! -x run");
+    assert.match(git(origin, "ls-tree", "main", "run"), /^100644/);
+  }));
+
 test("a draft keeps a staged removal and a staged mode, but not the private file", () =>
   withWorld(async ({ ada, origin }) => {
     await ada("save Start local run; git push; git update-index --chmod=+x run");

@@ -46,6 +46,11 @@ const INDEX_PREFIX = "index.hooks-";
 /** How much of a failed hook's output the error carries. */
 const OUTPUT_CHARACTERS = 4000;
 
+/** The shell's exit status for a program that it cannot find. */
+const NOT_FOUND = 127;
+const MISSING_PROGRAM =
+  "The hook calls a program that it cannot find here. Install what its output names, and repeat the command.";
+
 /** No edit satisfies a hook that objects to the message or to the branch. Undefined stands for the usual hint. */
 function hintFor(hook: string, repository: Repository): string | undefined {
   const fix = "Fix what the hook reports, and repeat the command.";
@@ -94,7 +99,7 @@ async function runHook(
     const how = exit === null ? `was killed by ${killedBy}` : `exited with status ${exit}`;
     const output = new TextDecoder().decode(tail).slice(-OUTPUT_CHARACTERS);
     throw new AgentqError("hook-failed", `The ${name} hook ${how}. ${failure.effect}`, {
-      hint: failure.hint,
+      hint: exit === NOT_FOUND ? MISSING_PROGRAM : failure.hint,
       details: { hook: name, exit, output },
     });
   }
@@ -124,7 +129,7 @@ export function submitHooks(repository: Repository, options: HookOptions): Submi
     async checkPush(remote, url, update) {
       const amend = spell("commit", { amend: true });
       const hint =
-        `Fix what the hook reports, and repeat the command. Earlier commits are pushed too, so take private content out with ${amend}`;
+        `Fix what the hook reports, and repeat the command. Earlier commits are pushed too, so take private content out of the commit that has it. For the last one, run ${amend}`;
       const detach =
         "\nOnly if the hook forbids every push from this branch, first run: git switch --detach";
       await runHook(repository, "pre-push", [remote, url], {

@@ -3,7 +3,7 @@ import fs from "node:fs";
 import { Buffer } from "node:buffer";
 import { AgentqError } from "../../../errors.ts";
 import { newEntry } from "../../../git/checkout/checkout-plan.ts";
-import { UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
+import { type StatData, UNKNOWN_STAT } from "../../../git/index/file-stat.ts";
 import type { IndexEntry } from "../../../git/index/index-format.ts";
 import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
 import type { changedLeaves } from "../../../git/index/write-tree.ts";
@@ -24,11 +24,18 @@ export interface KeptStaging {
  * @param work the entries that `git add -A` makes
  */
 export function keepStaging(
-  staged: ReturnType<typeof changedLeaves>,
+  staged: ReturnType<typeof changedLeaves<IndexEntry>>,
   work: readonly IndexEntry[],
 ): KeptStaging & { readonly entries: readonly IndexEntry[] } {
   const changes = new Map(staged.map((change) => [change.path, change]));
   const oldModes = new Map(staged.map(({ before }) => [before?.oid, before?.mode]));
+  // A rename changes only a file's ctime, while a copy is written anew.
+  const moved = new Set(
+    work.filter(({ path, oid, stat }) =>
+      changes.get(path)?.before === null && changes.get(path)!.after!.oid === oid &&
+      (stat.ctimeSec !== stat.mtimeSec || stat.ctimeNsec !== stat.mtimeNsec)
+    ).map(({ oid }) => oid),
+  );
   const removals: string[] = [];
   const modes: TreeLeaf[] = [];
   const entries = work.flatMap((entry) => {
@@ -37,6 +44,8 @@ export function keepStaging(
     if (change === undefined) return entry;
     const { before, after } = change;
     if (after === null) {
+      // After `git mv`, a file at the old path is a new one.
+      if (moved.has(before!.oid)) return entry;
       removals.push(path);
       return [];
     }
@@ -44,11 +53,19 @@ export function keepStaging(
     const oldMode = before?.mode ?? oldModes.get(after.oid) ?? MODE.file;
     const isUndone = entry.mode === oldMode && after.mode !== oldMode;
     if (!isUndone || !isFileMode(oldMode) || !isFileMode(after.mode)) return entry;
+    if (wasOnlyChmodded(after.stat, entry.stat)) return entry;
     const leaf = { path, oid, mode: after.mode };
     modes.push(leaf);
     return newEntry(leaf, UNKNOWN_STAT);
   });
   return { entries, removals, modes };
+}
+
+/** Whether only the mode can have changed since the file was staged. The user has then taken the staged mode back. */
+function wasOnlyChmodded(staged: StatData, now: StatData): boolean {
+  const same = ["mtimeSec", "mtimeNsec", "ino", "uid", "gid", "size"] as const;
+  return same.every((field) => staged[field] === now[field]) &&
+    (staged.ctimeSec !== now.ctimeSec || staged.ctimeNsec !== now.ctimeNsec);
 }
 
 /** For more files than this, a hint names their folders. */
