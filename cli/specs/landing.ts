@@ -55,7 +55,7 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
     summary: "Wait until your tasks have landed, or one needs you",
     details:
       "Without a ticket, it follows this worktree's tasks on all branches, until one needs you or none is left.\n" +
-      "Exit codes: 0 landed, 1 refused, 2 error, 3 still queued, 64 bad usage.",
+      "Exit codes: 0 landed, 1 refused or not submitted, 2 error, 3 still queued, 64 bad usage.",
     arguments: [{ ...TICKET, required: false }],
     flags: [
       {

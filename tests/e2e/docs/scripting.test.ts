@@ -45,6 +45,24 @@ scenario("agentq and jq print what the page shows", () =>
     assert.equal(text, "job-1 reverted\n");
   }));
 
+scenario(
+  "the loop lands all tasks, and fails if one needs a repair",
+  () =>
+    withProject(async ({ ada, origin }) => {
+      const [loop] = /^until agentq wait --all.*/m.exec(PAGE);
+      for (const [text, status] of [["good", "0"], ["bad", "1"]]) {
+        write(ada.dir, "a.txt", `${text}\n`);
+        await runJson(ada, ["submit", "-m", `Say ${text}`, "--no-wait"]);
+        const steps = [
+          { directory: "", command: `(${loop})`, expected: ["..."] },
+          { directory: "", command: "echo $?", expected: [status] },
+        ];
+        await replay(steps, ada.dir, { env: { AGENTQ_STATE: ada.state } });
+        assert.equal(git(origin, "show", "main:a.txt"), "good");
+      }
+    }),
+);
+
 function setUpOrchestrator(ada, url: string, agent: string, jobs: string[][]) {
   const [cwd, HOME] = [tempDir(), tempDir()];
   write(HOME, ".gitconfig", "[user]\n\tname = Bot\n\temail = bot@example.com\n");
