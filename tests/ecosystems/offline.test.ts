@@ -1,4 +1,4 @@
-/** With the settings of `init` and a plain `warm`, a machine without a registry or git lands tasks, and installs nothing. */
+/** With the settings of `init` and a plain `warm`, a machine without a registry or git lands tasks. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import fs from "node:fs";
@@ -35,14 +35,14 @@ async function serve(folder: string) {
 
 /**
  * @param example gets the registry's URL. Its `publish` fills the registry's folder, `prepare` completes the project,
- * and `breaks` makes a test fail. `env` gets the machine's home.
+ * and `breaks` makes a test fail. `env` gets the machine's home. With `whyAgain`, each run installs from the manager's cache.
  */
 function offlineStory(name: string, example): void {
   scenario(`a warmed project with ${name} lands tasks offline`, async () => {
     const served = tempDir();
     const registry = await serve(served);
     try {
-      const { files, path = [], env, publish, prepare = ":", breaks } = example(
+      const { files, path = [], env, publish, prepare = ":", breaks, whyAgain } = example(
         registry.url,
       );
       const PATH = [...path, dirname(findPrograms("node").node), systemWithoutGit()]
@@ -66,7 +66,8 @@ function offlineStory(name: string, example): void {
 
       const container = machine();
       const { outcome, isReady, notes, warnings } = await runJson(container, ["warm"]);
-      assert.deepEqual([outcome, isReady, warnings], ["installed", true, []]);
+      const expected = whyAgain ? [`the next run will install again, because ${whyAgain}`] : [];
+      assert.deepEqual([outcome, isReady, warnings], ["installed", !whyAgain, expected]);
       assert.deepEqual(notes ?? [], []);
       registry.close();
       for (const message of ["Add a note", "Change the note"]) {
@@ -79,7 +80,8 @@ function offlineStory(name: string, example): void {
       const hasInstall = fs.readFileSync(join(container.dir, "agentq.json"), "utf8").includes(
         '"install"',
       );
-      assert.equal(installs?.count, hasInstall ? 1 : undefined, "only the developer's");
+      const count = whyAgain ? 3 : 1;
+      assert.equal(installs?.count, hasInstall ? count : undefined);
       await shell(container, breaks);
       assert.equal((await runJson(container, ["submit", "-m", "Break it"], 1)).blame, "ticket");
     } finally {
@@ -102,6 +104,7 @@ for (
     };
     return {
       path: spec ? [fromNpm(spec)] : [],
+      whyAgain: manager !== "npm" && "package.json has the script prepare",
       env: () => ({
         npm_config_registry: url,
         YARN_REGISTRY: url,

@@ -28,6 +28,21 @@ test("a check starts in the innermost environment around its folder, or in the o
   }
 });
 
+test("outside the folder of uv or Poetry, the machine's Python comes first", () => {
+  const rows = [
+    ["cd api && uv sync", "make lint", "/bin:ENV"],
+    ["cd api && poetry install", "make lint", "/bin:ENV"],
+    ["cd api && uv sync", "cd api && make lint", "ENV:/bin"],
+    ["cd api && pip install .", "make lint", "ENV:/bin"],
+  ];
+  const root = fs.realpathSync(tempDir());
+  for (const [install, check, expected] of rows) {
+    const start = activationFor(check, [parseInstall(install)]);
+    const path = sh(`PATH=/bin; ${start}printf %s "$PATH"`, root);
+    assert.equal(path, expected.replace("ENV", `${root}/api/.venv/bin`), install);
+  }
+});
+
 test("uv never links an installation to its cache", () => {
   const start = activationFor("pytest", [parseInstall("uv sync")]);
   assert.equal(sh(`export UV_LINK_MODE=hardlink; ${start}printenv UV_LINK_MODE`, "/"), "copy\n");

@@ -17,12 +17,13 @@ const IMAGE_VARIABLES = [
 /**
  * uv must copy from its cache. Through a hard link, a check that edits a package would edit every later installation.
  * @param folder the one that has the `.venv`, as seen from the shell's
+ * @param isLast whether the machine's programs come before those of the environment
  */
-export const activate = (folder: string): string =>
+export const activate = (folder: string, isLast = false): string =>
   `unset ${IMAGE_VARIABLES}; export UV_LINK_MODE=copy VIRTUAL_ENV="$PWD"/${
     shellWord(posix.join(folder, ".venv"))
   }; ` +
-  'export PATH="$VIRTUAL_ENV/bin:$PATH"; ';
+  `export PATH="${isLast ? "$PATH:$VIRTUAL_ENV/bin" : "$VIRTUAL_ENV/bin:$PATH"}"; `;
 
 /** What a check's shell runs first. It gets the innermost Python environment around its folder, or else the only one. */
 export function activationFor(command: string, installs: readonly Install[] = []): string {
@@ -36,7 +37,10 @@ export function activationFor(command: string, installs: readonly Install[] = []
   // A member of a workspace has no lock file, and uv would use the environment of the workspace's root.
   const ofMember = `test -e ${shellWord(`./${folder}/uv.lock`)} || ` +
     'export UV_PROJECT_ENVIRONMENT="$VIRTUAL_ENV"; ';
-  return activate(folder) + (mayBeMember ? ofMember : "") + offlineFallback(command);
+  // In a CI, uv and Poetry leave a command outside their folder with the machine's Python and its packages.
+  const isLast = around.length === 0 &&
+    ofPython.every(({ manager }) => manager === "uv" || manager === "poetry");
+  return activate(folder, isLast) + (mayBeMember ? ofMember : "") + offlineFallback(command);
 }
 
 /** The folder to which a command changes first, with a final slash. */
