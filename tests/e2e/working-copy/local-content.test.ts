@@ -42,15 +42,19 @@ test("a new file in the place of a moved one lands, but not an untracked one tha
       "shim",
       "code",
     ]);
-    await ada("cp local example; git add example; git rm -q --cached local; echo private > local");
-    await ada("agentq submit -m Untrack", 2);
+    for (const copy of ["cp", "cp -p"]) {
+      await ada(`git reset -q --hard; sleep 0.05; ${copy} local example; git add example`);
+      await ada("git rm -q --cached local; echo private > local; agentq submit -m Untrack", 2);
+    }
   }));
 
-test("a staged mode that chmod has taken back does not land", () =>
+test("a staged mode that chmod has taken back does not land, but a move keeps it", () =>
   withWorld(async ({ ada, origin }) => {
     await ada("save Start run; git push; chmod +x run; git add run; sleep 0.05; chmod -x run");
     await ada("echo 1 > one; agentq submit -m One; test ! -x run");
     assert.match(git(origin, "ls-tree", "main", "run"), /^100644/);
+    await ada("git add --chmod=+x run; sleep 0.05; git mv run go; agentq submit -m Two");
+    assert.match(git(origin, "ls-tree", "main", "go"), /^100755/);
   }));
 
 test("a draft keeps a staged removal and a staged mode, but not the private file", () =>

@@ -126,7 +126,7 @@ export function collectChanges(
       selects?.(path) !== false &&
       !merging.some((commit) => entryIn(commit, path)?.mode === after?.mode)
     );
-  const { entries: kept, removals, modes } = keepStaging(byUser, staged.entries);
+  const { entries: kept, removals, modes } = keepStaging(workTree, byUser, staged.entries);
   for (const path of removals) passedOver.add(path);
   if (passedOver.size > 0) {
     warnings.push(

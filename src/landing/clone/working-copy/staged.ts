@@ -9,8 +9,10 @@ import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
 import type { changedLeaves } from "../../../git/index/write-tree.ts";
 import { isFileMode, MODE } from "../../../git/objects/tree.ts";
 import { listPaths, shellPath } from "../../../git/paths/path-quote.ts";
+import type { Oid } from "../../../git/types.ts";
 import { pathText } from "../../../merge/state.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
+import { fsPath } from "../../../platform/fs/path-bytes.ts";
 
 export interface KeptStaging {
   /** The files whose removal is staged, although they exist and are not ignored. */
@@ -24,18 +26,16 @@ export interface KeptStaging {
  * @param work the entries that `git add -A` makes
  */
 export function keepStaging(
+  workTree: string,
   staged: ReturnType<typeof changedLeaves<IndexEntry>>,
   work: readonly IndexEntry[],
 ): KeptStaging & { readonly entries: readonly IndexEntry[] } {
   const changes = new Map(staged.map((change) => [change.path, change]));
   const oldModes = new Map(staged.map(({ before }) => [before?.oid, before?.mode]));
-  // A rename changes only a file's ctime, while a copy is written anew.
-  const moved = new Set(
-    work.filter(({ path, oid, stat }) =>
-      changes.get(path)?.before === null && changes.get(path)!.after!.oid === oid &&
-      (stat.ctimeSec !== stat.mtimeSec || stat.ctimeNsec !== stat.mtimeNsec)
-    ).map(({ oid }) => oid),
-  );
+  const isMoved = (oid: Oid): boolean =>
+    staged.some(({ path, before, after }) =>
+      before === null && after!.oid === oid && wasRenamed(fsPath(workTree, path))
+    );
   const removals: string[] = [];
   const modes: TreeLeaf[] = [];
   const entries = work.flatMap((entry) => {
@@ -45,7 +45,7 @@ export function keepStaging(
     const { before, after } = change;
     if (after === null) {
       // After `git mv`, a file at the old path is a new one.
-      if (moved.has(before!.oid)) return entry;
+      if (isMoved(before!.oid)) return entry;
       removals.push(path);
       return [];
     }
@@ -53,12 +53,21 @@ export function keepStaging(
     const oldMode = before?.mode ?? oldModes.get(after.oid) ?? MODE.file;
     const isUndone = entry.mode === oldMode && after.mode !== oldMode;
     if (!isUndone || !isFileMode(oldMode) || !isFileMode(after.mode)) return entry;
-    if (wasOnlyChmodded(after.stat, entry.stat)) return entry;
+    // A rename changes the ctime too.
+    const isRenamed = before === null && oldModes.has(after.oid);
+    if (!isRenamed && wasOnlyChmodded(after.stat, entry.stat)) return entry;
     const leaf = { path, oid, mode: after.mode };
     modes.push(leaf);
     return newEntry(leaf, UNKNOWN_STAT);
   });
   return { entries, removals, modes };
+}
+
+/** A rename changes only the ctime. A copy is written anew, or gets a time from before its birth. Empty files all look alike. */
+function wasRenamed(file: fs.PathLike): boolean {
+  const stat = fs.lstatSync(file, { throwIfNoEntry: false });
+  return stat !== undefined && stat.size > 0 && stat.birthtimeMs > 0 &&
+    stat.birthtimeMs <= stat.mtimeMs && stat.mtimeMs < stat.ctimeMs;
 }
 
 /** Whether only the mode can have changed since the file was staged. The user has then taken the staged mode back. */
