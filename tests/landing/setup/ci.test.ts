@@ -325,6 +325,11 @@ test("a given command stays as it is, and gets the install that it needs", () =>
     assert.deepEqual([install, verify], [expected, [{ run: command }]]);
   }
   assert.match(given(two, "make test").warnings[0], /several Python environments/);
+  const uv = { "api/pyproject.toml": '[project]\nname = "a"\n', "api/uv.lock": "" };
+  assert.deepEqual(given(uv, "make test").settings.verify, [
+    { run: ". api/.venv/bin/activate && make test" },
+  ]);
+  assert.deepEqual(given(uv, "cd api && pytest").settings.verify, [{ run: "cd api && pytest" }]);
 });
 
 test("a task that the matrix names may be a linter, so it is listed", async () => {

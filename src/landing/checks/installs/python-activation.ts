@@ -25,21 +25,29 @@ export const activate = (folder: string, isLast = false): string =>
   }; ` +
   `export PATH="${isLast ? "$PATH:$VIRTUAL_ENV/bin" : "$VIRTUAL_ENV/bin:$PATH"}"; `;
 
-/** What a check's shell runs first. It gets the innermost Python environment around its folder, or else the only one. */
-export function activationFor(command: string, installs: readonly Install[] = []): string {
+/** A check gets the innermost Python environment around its folder, or else the only one. */
+export function environmentOf(
+  command: string,
+  installs: readonly Install[],
+): { folder: string | undefined; isLast: boolean } {
   const ofPython = installs.filter(({ manager }) => PYTHON_MANAGERS.includes(manager));
   const folders = [...new Set(ofPython.map(({ folder }) => folder))];
   const around = folders.filter((one) => one === "" || startOf(command).startsWith(`${one}/`));
-  const folder = around.sort().at(-1) ?? (folders.length === 1 ? folders[0] : undefined);
+  if (around.length > 0 || folders.length !== 1) return { folder: around.sort().at(-1), isLast: false };
+  // In a CI, uv and Poetry leave a command outside their folder with the machine's Python and its packages.
+  const isLast = ofPython.some(({ manager }) => manager === "uv" || manager === "poetry");
+  return { folder: folders[0], isLast };
+}
+
+/** What a check's shell runs first. */
+export function activationFor(command: string, installs: readonly Install[] = []): string {
+  const { folder, isLast } = environmentOf(command, installs);
   if (folder === undefined) return offlineFallback(command);
   const mayBeMember = folder !== "" &&
-    ofPython.some((one) => one.folder === folder && one.manager === "uv");
+    installs.some((one) => one.folder === folder && one.manager === "uv");
   // A member of a workspace has no lock file, and uv would use the environment of the workspace's root.
   const ofMember = `test -e ${shellWord(`./${folder}/uv.lock`)} || ` +
     'export UV_PROJECT_ENVIRONMENT="$VIRTUAL_ENV"; ';
-  // In a CI, uv and Poetry leave a command outside their folder with the machine's Python and its packages.
-  const isLast = around.length === 0 &&
-    ofPython.every(({ manager }) => manager === "uv" || manager === "poetry");
   return activate(folder, isLast) + (mayBeMember ? ofMember : "") + offlineFallback(command);
 }
 
