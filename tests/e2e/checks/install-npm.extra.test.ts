@@ -103,6 +103,18 @@ scenario("the project's script builds from each commit, and the packages stay", 
   assert.equal(installs(), 1);
 });
 
+scenario("a dependency's script that finds the project runs for each commit", async () => {
+  const script = 'cp "$INIT_CWD/source" generated';
+  const files = {
+    "prepare.sh": "",
+    source: "good",
+    "check.sh": "grep good node_modules/dep/generated",
+  };
+  const { lands } = await npmProject({ script, scripts: PREPARES, files });
+  assert.ok(await lands({}));
+  assert.equal(await lands({ source: "bad" }), false);
+});
+
 scenario("a script never finds what it wrote into node_modules in an earlier run", async () => {
   const adds = "test ! -e node_modules/built && echo >node_modules/built";
   const patches =

@@ -18,7 +18,7 @@ import { pathMatcher } from "../../settings/path-patterns.ts";
 import { quietly } from "../../../platform/quietly.ts";
 import { type Family, named, type Place } from "./family.ts";
 import { node, programsFor } from "./node.ts";
-import { type Split, splitOf } from "./npm-scripts.ts";
+import { mayReadProject, type Split, splitOf } from "./npm-scripts.ts";
 import { others } from "./others.ts";
 import { activationFor, BUILD_FILE, python } from "./python.ts";
 import {
@@ -66,7 +66,7 @@ export function describeInstall(
   const family = split?.family ?? familyOf(install);
   const scriptOf = (isKept: boolean) => inFolder(install, family.script(install, place, isKept));
   if (split) {
-    const later = inFolder(install, split.scripts);
+    const later = inFolder(install, split.scripts(true));
     return {
       first: `(${scriptOf(false)}) && (${later})`,
       later,
@@ -182,12 +182,15 @@ export function prepareInstalls(
   const [install, { isKept }] = [installs.at(-1)!, parts.at(-1)!];
   function script(written: Written): string {
     seal(written);
-    return inFolder(install, split!.scripts);
+    return inFolder(install, split!.scripts(isKept));
   }
   function noteEdits(): void {
-    if (isKept || isIntact(reopened(), seals.npm!, writtenMs)) return;
-    const whyAgain = "its scripts change installed packages";
-    writeSeals(root, { ...seals, npm: { whyAgain, entries: [] } });
+    if (isKept) return;
+    const whyAgain = isIntact(reopened(), seals.npm!, writtenMs)
+      ? mayReadProject(reopened(), install, seals.npm!) &&
+        "a dependency's script may read the project"
+      : "its scripts change installed packages";
+    if (whyAgain) writeSeals(root, { ...seals, npm: { whyAgain, entries: [] } });
   }
   return { steps: [...steps, { install, script, isRepeat: isKept }], notes, seal: noteEdits };
 }

@@ -33,7 +33,9 @@ export function environmentOf(
   const ofPython = installs.filter(({ manager }) => PYTHON_MANAGERS.includes(manager));
   const folders = [...new Set(ofPython.map(({ folder }) => folder))];
   const around = folders.filter((one) => one === "" || startOf(command).startsWith(`${one}/`));
-  if (around.length > 0 || folders.length !== 1) return { folder: around.sort().at(-1), isLast: false };
+  if (around.length > 0 || folders.length !== 1) {
+    return { folder: around.sort().at(-1), isLast: false };
+  }
   // In a CI, uv and Poetry leave a command outside their folder with the machine's Python and its packages.
   const isLast = ofPython.some(({ manager }) => manager === "uv" || manager === "poetry");
   return { folder: folders[0], isLast };
