@@ -13,6 +13,7 @@ import { BACKUP_REFS } from "../landing/clone/working-copy/rebuild/rebuild.ts";
 import { currentDirectory } from "../platform/fs/directory.ts";
 import { replaceFileDurable, writingTo } from "../platform/fs/durable.ts";
 import { hash } from "../platform/hash.ts";
+import { FRESH_CONFIG } from "./leftovers.ts";
 
 /** The settings of the caller's clone that say who commits, and how to reach the origin. */
 const INHERITED =
@@ -74,12 +75,14 @@ export async function prepareClone(
 ): Promise<void> {
   const gitDir = join(directory, ".git");
   const included = join(gitDir, INCLUDED_FILE);
-  // The file is written last, so without it no agent has worked here.
-  if (!fs.existsSync(included)) {
+  const fresh = join(gitDir, FRESH_CONFIG);
+  // These files are written last, so without them no agent has worked here.
+  if (![included, fresh].every((file) => fs.existsSync(file))) {
     removeClone(directory);
     await client.clone(url, { directory });
     const file = join(gitDir, "config");
     writingTo(file, () => fs.appendFileSync(file, configText("include.path", INCLUDED_FILE)));
+    replaceFileDurable(fresh, fs.readFileSync(file));
   } else if (fs.readFileSync(included, "utf8") === config) return;
   replaceFileDurable(included, config);
 }

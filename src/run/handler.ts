@@ -14,6 +14,7 @@ import { prepareClone, type Source } from "./clones.ts";
 import { firstObstacle } from "./deferral.ts";
 import { type Ending, isOfOrigin, runJob, Stopped, taskOrNull } from "./job.ts";
 import { readJob } from "./job-text.ts";
+import { resetSettings } from "./leftovers.ts";
 import type { RunOptions } from "./options.ts";
 import type { TakeSlot } from "./slots.ts";
 import { type Fate, fate, fateOfTask, type Run } from "./summary.ts";
@@ -49,10 +50,15 @@ export function createHandler(run: Run, setup: Setup): Handler<Job> {
     };
     try {
       await prepare();
+      if (slot.note.stage === "idle") resetSettings(slot.directory);
+      const seen = run.jobs.get(id);
+      const wasWaiting = seen && (seen.fate?.outcome ?? "unfinished") === "unfinished";
       return await runJob({
         ...{ id, job, slot, client },
         checks: options.checks ?? {},
         maxRepairs: options.repairs ?? 2,
+        isResumed: slot.wasBegun || context.attempt > 1,
+        waitingSince: wasWaiting ? run.beganAt : Infinity,
         prepareClone: prepare,
         firstObstacle: () =>
           firstObstacle(id, job.after, (key) => taskOrNull(client, key), run.deferrals),
@@ -74,7 +80,7 @@ export function createHandler(run: Run, setup: Setup): Handler<Job> {
       });
     } catch (error) {
       // A dead letter's repair must not keep others from the task. Work that `submit` stopped keeps its slot.
-      if (isLast(error, context) && ["running", "unfinished"].includes(slot.note.stage)) {
+      if (isLast(error, context) && !["idle", "finished"].includes(slot.note.stage)) {
         if (slot.note.ticket !== null) {
           await client.reopen(undefined, { abort: true }).catch(() => {});
         }

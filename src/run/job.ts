@@ -8,9 +8,10 @@ import { identityLine } from "../landing/clone/working-copy/identity.ts";
 import { PauseRequest, PermanentFailure } from "../queuefs/worker/reason.ts";
 import { afterRefusal, afterStop, INTERRUPTED, promptOf } from "./briefing.ts";
 import { dropLocalWork, inClone, removeClone } from "./clones.ts";
-import { decide, type Facts, newestTicket, repairsUsed } from "./decide.ts";
+import { decide, type Facts, hasLanded, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
 import { digestIn, type JobText } from "./job-text.ts";
+import { dropInherited, hidesFiles, noteInherited, resetSettings } from "./leftovers.ts";
 import type { Note, Slot } from "./slots.ts";
 
 /** The stops of `submit` that an edit can answer. Every other question is left to a person. */
@@ -41,6 +42,10 @@ export interface JobContext {
   readonly client: Client;
   readonly checks: CheckOptions;
   readonly maxRepairs: number;
+  /** Whether an earlier delivery of this job may have made its task. */
+  readonly isResumed: boolean;
+  /** The earliest time at which the job is known to have been in its queue. */
+  readonly waitingSince: number;
   /** @throws if the job may start no further agent */
   assertMayRun(): void;
   runAgent(prompt: string): Promise<void>;
@@ -83,6 +88,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
   const inSlot = { repo: slot.directory, remote: null };
   /** The note of edits that cannot join the task. It goes on reserving the slot for them. */
   let leftOut: Note | undefined;
+  let ownsKey = context.isResumed;
 
   async function runAgent(task: TaskStatusDocument | null): Promise<void> {
     const { briefing } = slot.note;
@@ -97,26 +103,40 @@ export async function runJob(context: JobContext): Promise<Ending> {
       if (newestTicket(await taskOrNull(client, key)) !== newestTicket(task)) {
         return slot.record({ stage: "idle" });
       }
-      if (task === null) slot.record({ stage: "idle" });
+      slot.record({ stage: task === null ? "idle" : "failed" });
       throw error;
     }
     slot.record({ stage: "finished" });
   }
 
-  async function begin(): Promise<void> {
-    context.assertMayRun();
-    onStep("the agent is working");
-    const { head: base, branch } = await client.start().catch(async (error) => {
+  /** Makes the clone like a fresh one, apart from its ignored files. Returns the tip. */
+  async function resetClone(): Promise<string | null> {
+    async function start() {
+      await context.prepareClone();
+      resetSettings(slot.directory);
+      if (inClone(slot.directory, hidesFiles)) throw new Error("the index hides files");
+      return await client.start();
+    }
+    const { head: tip, branch } = await start().catch((error) => {
       if (isOfOrigin(error) || isAgentqError(error, "interrupted")) throw error;
       // An agent can leave its clone in any state, as with a lock file or amid a rebase.
       removeClone(slot.directory);
-      await context.prepareClone();
-      return await client.start();
+      return start();
     });
     inClone(slot.directory, (clone) => {
       identityLine(clone.config, "author");
       dropLocalWork(clone, branch!);
+      noteInherited(clone);
     });
+    return tip;
+  }
+
+  async function begin(): Promise<void> {
+    context.assertMayRun();
+    onStep("the agent is working");
+    const base = await resetClone();
+    ownsKey = true;
+    slot.setBegun(true);
     slot.record({ stage: "running", ticket: null, base, repairs: 0, briefing: "" });
     await runAgent(null);
   }
@@ -134,11 +154,14 @@ export async function runJob(context: JobContext): Promise<Ending> {
     const hasBegun = slot.note.stage !== "idle" && slot.note.ticket === ticket;
     const repairs = hasBegun ? slot.note.repairs : repairsUsed(facts) + 1;
     onStep(`the agent is repairing task ${task.number} (${task.reason})`);
+    const keepsEdits = hasBegun && slot.note.stage !== "failed";
+    if (!keepsEdits) await resetClone();
     // The note comes first, so that the job returns to the slot that has the claim.
     slot.record({ stage: "running", ticket, repairs });
     const { result } = await client.show(task.ticket);
     const reopened = await reopen(task);
     if (reopened === null) return slot.record({ stage: "idle", repairs: repairs - 1 });
+    if (!keepsEdits) inClone(slot.directory, noteInherited);
     slot.record({ briefing: afterRefusal(reopened, result) });
     await runAgent(task);
   }
@@ -150,6 +173,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
 
   async function submit(task: TaskStatusDocument | null, facts: Facts): Promise<void> {
     const isSubmitted = newestTicket(task) !== slot.note.ticket;
+    inClone(slot.directory, dropInherited);
     const hasEdits = (await client.diff()).files.length > 0;
     if (task === null && !hasEdits && head() === slot.note.base) throw changedNothing();
     if (isSubmitted && !hasEdits && task?.tickets.some((one) => one.candidate === head())) {
@@ -205,13 +229,21 @@ export async function runJob(context: JobContext): Promise<Ending> {
     return true;
   }
 
+  /** @throws {Stopped} unless a record shows that the task is this job's, and not that of an earlier job with its id */
+  function assertOwn(task: TaskStatusDocument): void {
+    const digest = digestIn(task.message);
+    const isEarlier = hasLanded(task) && (task.endedAt ?? 0) < context.waitingSince;
+    ownsKey = digest === job.digest ? ownsKey || !isEarlier : ownsKey && digest === undefined;
+    if (ownsKey) return;
+    throw new Stopped(
+      `task ${task.number} has used this id, so the agent did not run. A new job needs a new id`,
+      spell("show", task.ticket),
+    );
+  }
+
   for (;;) {
     const task = await taskOrNull(client, key);
-    if (task !== null && (digestIn(task.message) ?? job.digest) !== job.digest) {
-      throw new PermanentFailure(
-        `task ${task.number} has this id as its key, but another text. Enqueue the job with a new id`,
-      );
-    }
+    if (task !== null) assertOwn(task);
     const note = slot.note === leftOut ? { ...leftOut, stage: "idle" as const } : slot.note;
     const facts: Facts = { task, note, maxRepairs };
     const step = decide(facts);
@@ -250,6 +282,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
         return { obstacle: { what, isTemporary: claimedBy !== null } };
       }
       case "acknowledge":
+        slot.setBegun(false);
         return { task: task!, leftOut: leftOut && spell("wait", inSlot) };
       case "give-up": {
         const { number, ticket, state, reason, onBranch } = task!;

@@ -79,7 +79,7 @@ export async function runJobs(
       options: { ...options, state, agent: how },
       clientFor: ({ id, ...settings }) =>
         createClient({
-          ...{ branch, namespace, state: context.stateDirectory, ...settings },
+          ...{ branch, namespace, state, ...settings },
           onProgress: (event) => options.onProgress?.({ ...event, id }),
         }),
     };

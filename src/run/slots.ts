@@ -4,13 +4,16 @@
  *   STATE/slots/ORIGIN/N/       a clone
  *   STATE/slots/ORIGIN/N.json   its note, which the agent does not see
  *   STATE/slots/ORIGIN/N.lock
+ *   STATE/slots/ORIGIN/ID.job   the digest of a job that has begun here, until it is acknowledged
  */
 import fs from "node:fs";
 import { join } from "node:path";
 import * as z from "zod/mini";
+import { readIfPresent } from "../git/files.ts";
 import { takeWorktreeLock, watchSilence } from "../git/worktree/worktree-lock.ts";
 import { systemClock } from "../platform/clock.ts";
 import { replaceFileDurable, writingTo } from "../platform/fs/durable.ts";
+import { hash } from "../platform/hash.ts";
 
 /** For this long, a slot with unsubmitted work is left to its job. Then the work becomes a draft. */
 const RESERVED_MS = 7 * 24 * 3600_000;
@@ -21,9 +24,10 @@ const noteSchema = z.object({
   /**
    * - `running`: the agent has started, and a crash may have left half of an edit.
    * - `unfinished`: the agent has to go on, after a pause or because `submit` has stopped.
+   * - `failed`: the agent has failed in a repair, so the next attempt discards its edits.
    * - `finished`: the agent has succeeded, and its work is to be submitted.
    */
-  stage: z.enum(["idle", "running", "unfinished", "finished"]),
+  stage: z.enum(["idle", "running", "unfinished", "failed", "finished"]),
   /** The task's newest ticket when the agent started. */
   ticket: z.nullable(z.int()),
   /** HEAD when the agent started on the job's text. */
@@ -40,6 +44,9 @@ export interface Slot {
   readonly note: Note;
   /** Durably changes the note. */
   record(change: Partial<Note>): void;
+  /** Whether this job has begun in any slot, and has not been acknowledged since. */
+  readonly wasBegun: boolean;
+  setBegun(isBegun: boolean): void;
   release(): void;
 }
 
@@ -64,6 +71,7 @@ export function openSlots(root: string): TakeSlot {
   return ({ id, digest }) => {
     const isOwn = (note: Note | null): note is Note => note?.id === id && note.digest === digest;
     const isFree = (note: Note | null): boolean => note === null || note.stage === "idle";
+    const begun = join(root, `${hash("sha256", id)}.job`);
 
     function take(name: string): Slot | null {
       silence.breakSilent(name);
@@ -86,6 +94,9 @@ export function openSlots(root: string): TakeSlot {
           note = { ...note, ...change };
           replaceFileDurable(noteFile(name), JSON.stringify(note));
         },
+        wasBegun: readIfPresent(begun)?.toString() === digest,
+        setBegun: (isBegun) =>
+          isBegun ? replaceFileDurable(begun, digest) : fs.rmSync(begun, { force: true }),
         release: lock.release,
       };
     }

@@ -134,6 +134,17 @@ test("--until-empty fails for this worker's dead letters, and not for earlier on
   assert.equal(work().status, 0);
 });
 
+test("--until-empty succeeds if its dead letter has been retried and has succeeded", async () => {
+  const { url } = await queueWith("sqlite", "a", "b");
+  const fixed = join(tempDir(), "fixed");
+  const script = `if [ $AGENTQ_MESSAGE_ID = a ]; then test -e ${fixed}
+    else touch ${fixed}; until "$@"; do sleep 0.1; done; fi`;
+  const retry = [CLI_PROGRAM, ...CLI_ARGUMENTS, "queue", "failed", "retry", "q", "a", "--backend", url];
+  const { status, stderr } = queueCommand(url, "work", "q", "--until-empty", "--max-attempts=1", "--", "sh", "-c", script, "sh", ...retry);
+  assert.match(stderr, /2 done, 0 retried, 1 failed/);
+  assert.equal(status, 0);
+});
+
 test("queue work waits seconds for its first retry", async () => {
   const { url } = await queueWith("sqlite", "3");
   const words = ["queue", "work", "q", "--backend", url, "--", "false"];

@@ -44,10 +44,11 @@ scenario(
 );
 
 scenario("a retried dead letter whose work has landed is not done again", async () => {
-  const world = await night(`echo 1 >> done; agentq submit -m "Do the job" --key job-1; exit 65`);
+  const world = await night("echo 1 >> done; touch broken");
   await world.enqueue("job-1");
-  const work = ["queue", "work", "night", "--until-empty", "--fail-status", "65"];
-  assert.equal((await run(world.ada, [...work, "--", world.program])).status, 1);
+  await world.run(1, "--repairs", "0");
+  const repaired = await world.follow("agentq reopen 0 && rm broken && agentq submit");
+  assert.equal(repaired.status, 0, repaired.stderr);
   await runJson(world.ada, ["queue", "failed", "retry", "night", "job-1"]);
   const { status, stdout } = await run(world.ada, world.args([]));
   assert.match(
@@ -78,4 +79,15 @@ scenario("a retry can create the branch that the first attempt made", async () =
   await world.enqueue("one");
   await world.run();
   assert.equal(world.show("one"), "ok");
+});
+
+scenario("the edits of a failed repair do not land with the next attempt", async () => {
+  const world = await night(`case $round in
+    job) echo ok > work; touch broken ;;
+    repair) if once repair; then touch junk; echo half > work; exit 1; fi; rm broken ;;
+  esac`);
+  await world.enqueue("a");
+  await world.run(0, "--repairs", "1");
+  assert.equal(git(world.origin.dir, "ls-tree", "--name-only", "main", "junk"), "");
+  assert.equal(world.show("work"), "ok");
 });

@@ -1,5 +1,6 @@
 /** The less common ways of a job through `agentq run`. */
 import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { openBackend, runJobs } from "../../../mod.ts";
@@ -89,7 +90,7 @@ scenario("edits after the agent's own submit are reported, and a used id is refu
   assert.equal(more.outcome, "incomplete");
   assert.match((await world.follow(more.command)).stdout, /agentq submit/);
   await world.enqueue("used", "Another job");
-  assert.match((await world.run(1)).used.reason, /another text/);
+  assert.match((await world.run(1)).used.reason, /has used this id/);
   assert.equal(world.runs().length, 2);
 });
 
@@ -162,4 +163,59 @@ scenario("a repair without an edit, or that keeps failing, ends as a dead letter
     const { needs, claimedBy } = await runJson(world.ada, ["status", "--key", key]);
     assert.deepEqual([key, needs, claimedBy], [key, "repair", null]);
   }
+});
+
+const WITH_GIT = "PATH=$PATH:/usr/bin; set -e";
+
+scenario("a job whose id has landed before is a dead letter, whatever its text", async () => {
+  const world = await night(
+    `${WITH_GIT}; echo $id > $id; test $id = same || { git add -A; git commit -qm Own; }`,
+  );
+  for (const id of ["same", "own"]) await world.enqueue(id);
+  await world.run();
+  await world.enqueue("same");
+  await world.enqueue("own", "Another job");
+  const { same, own } = await world.run(1);
+  assert.deepEqual([same.outcome, own.outcome], ["dead-letter", "dead-letter"]);
+  assert.equal((await world.follow(own.command)).status, 0);
+  assert.equal(world.runs().length, 2);
+});
+
+scenario("a job inherits no settings, hooks or hidden files", async () => {
+  const world = await night(`${WITH_GIT}; case $id in
+    a) mkdir docs; echo docs/ >> .git/info/exclude; touch docs/notes
+       echo 'exit 1' > .git/hooks/pre-commit; chmod +x .git/hooks/pre-commit
+       git config user.name Bot; git config core.hooksPath .git/hooks; exit 65 ;;
+    b) test -z "$(git config core.hooksPath)"; mkdir docs; touch docs/guide ;;
+    c) git update-index --assume-unchanged list; exit 65 ;;
+    d) echo 1 > list ;;
+  esac`);
+  for (const id of ["a", "b", "c", "d"]) await world.enqueue(id);
+  await world.run(1, "--max-attempts", "1");
+  assert.equal(git(world.origin.dir, "ls-tree", "-r", "--name-only", "main", "docs"), "docs/guide");
+  assert.equal(world.show("list"), "1");
+  assert.doesNotMatch(git(world.origin.dir, "log", "--format=%an", "main"), /Bot/);
+});
+
+for (const last of [":", "git add -A; git commit -qm Own", "agentq submit -m Own"]) {
+  scenario(`an inherited file that loses its rule does not land after "${last}"`, async () => {
+    const world = await night(`${WITH_GIT}; case $id in
+      a) echo '*.local' > .gitignore; echo a | tee old.local > new.local ;;
+      b) test -e old.local; echo other > .gitignore; echo b > new.local
+         git add new.local; ${last.replace(":", "git reset -q")} ;;
+    esac`);
+    for (const id of ["a", "b"]) await world.enqueue(id);
+    await world.run();
+    assert.equal(git(world.origin.dir, "ls-tree", "--name-only", "main", "old.local"), "");
+    assert.equal(world.show("new.local"), "b");
+  });
+}
+
+scenario("with the default state directory, no check runs below a hidden folder", async () => {
+  const where = join(tempDir(), "where");
+  const env = { HOME: tempDir(), AGENTQ_STATE: undefined, XDG_STATE_HOME: undefined };
+  const world = await night("echo $id > $id", { check: `pwd > ${where}`, env });
+  await world.enqueue("a");
+  await world.run();
+  assert.match(readFileSync(where, "utf8"), /\/agentq-checkouts\//);
 });
