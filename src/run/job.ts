@@ -89,6 +89,8 @@ export async function runJob(context: JobContext): Promise<Ending> {
   /** The note of edits that cannot join the task. It goes on reserving the slot for them. */
   let leftOut: Note | undefined;
   let ownsKey = context.isResumed;
+  /** Whether the clone has been reset for this delivery. Later ignored files are the job's own. */
+  let isReset = false;
 
   async function runAgent(task: TaskStatusDocument | null): Promise<void> {
     const { briefing } = slot.note;
@@ -128,6 +130,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
       dropLocalWork(clone, branch!);
       noteInherited(clone);
     });
+    isReset = true;
     return tip;
   }
 
@@ -154,14 +157,14 @@ export async function runJob(context: JobContext): Promise<Ending> {
     const hasBegun = slot.note.stage !== "idle" && slot.note.ticket === ticket;
     const repairs = hasBegun ? slot.note.repairs : repairsUsed(facts) + 1;
     onStep(`the agent is repairing task ${task.number} (${task.reason})`);
-    const keepsEdits = hasBegun && slot.note.stage !== "failed";
-    if (!keepsEdits) await resetClone();
+    const needsReset = hasBegun ? slot.note.stage === "failed" : !isReset;
+    if (needsReset) await resetClone();
     // The note comes first, so that the job returns to the slot that has the claim.
     slot.record({ stage: "running", ticket, repairs });
     const { result } = await client.show(task.ticket);
     const reopened = await reopen(task);
     if (reopened === null) return slot.record({ stage: "idle", repairs: repairs - 1 });
-    if (!keepsEdits) inClone(slot.directory, noteInherited);
+    if (needsReset) inClone(slot.directory, noteInherited);
     slot.record({ briefing: afterRefusal(reopened, result) });
     await runAgent(task);
   }

@@ -30,7 +30,8 @@ export function resetSettings(directory: string): void {
 export const hidesFiles = (clone: Repository): boolean =>
   indexOf(clone).some((entry) => entry.skipWorktree || entry.assumeValid);
 
-const indexOf = (clone: Repository) => readIndex(join(clone.gitDir, "index"), clone.objects).entries;
+const indexOf = (clone: Repository) =>
+  readIndex(join(clone.gitDir, "index"), clone.objects).entries;
 
 /** Removes the untracked files, and keeps the ignored ones out of commits even if they lose their rule. */
 export function noteInherited(clone: Repository): void {

@@ -139,8 +139,30 @@ test("--until-empty succeeds if its dead letter has been retried and has succeed
   const fixed = join(tempDir(), "fixed");
   const script = `if [ $AGENTQ_MESSAGE_ID = a ]; then test -e ${fixed}
     else touch ${fixed}; until "$@"; do sleep 0.1; done; fi`;
-  const retry = [CLI_PROGRAM, ...CLI_ARGUMENTS, "queue", "failed", "retry", "q", "a", "--backend", url];
-  const { status, stderr } = queueCommand(url, "work", "q", "--until-empty", "--max-attempts=1", "--", "sh", "-c", script, "sh", ...retry);
+  const retry = [
+    CLI_PROGRAM,
+    ...CLI_ARGUMENTS,
+    "queue",
+    "failed",
+    "retry",
+    "q",
+    "a",
+    "--backend",
+    url,
+  ];
+  const { status, stderr } = queueCommand(
+    url,
+    "work",
+    "q",
+    "--until-empty",
+    "--max-attempts=1",
+    "--",
+    "sh",
+    "-c",
+    script,
+    "sh",
+    ...retry,
+  );
   assert.match(stderr, /2 done, 0 retried, 1 failed/);
   assert.equal(status, 0);
 });

@@ -219,3 +219,13 @@ scenario("with the default state directory, no check runs below a hidden folder"
   await world.run();
   assert.match(readFileSync(where, "utf8"), /\/agentq-checkouts\//);
 });
+
+scenario("a repair may add an ignored file that its own job has made", async () => {
+  const world = await night(`${WITH_GIT}; case $round in
+    job) echo data > .gitignore; echo own > data; touch broken ;;
+    repair) git add -f data; rm broken ;;
+  esac`);
+  await world.enqueue("a");
+  await world.run();
+  assert.equal(world.show("data"), "own");
+});
