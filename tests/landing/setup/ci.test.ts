@@ -325,7 +325,11 @@ test("a given command stays as it is, and gets the install that it needs", () =>
     assert.deepEqual([install, verify], [expected, [{ run: command }]]);
   }
   assert.match(given(two, "make test").warnings[0], /several Python environments/);
-  const uv = { "api/pyproject.toml": '[project]\nname = "a"\n', "api/uv.lock": "", "api/test_a.py": "" };
+  const uv = {
+    "api/pyproject.toml": '[project]\nname = "a"\n',
+    "api/uv.lock": "",
+    "api/test_a.py": "",
+  };
   assert.deepEqual(given(uv, "make test").settings.verify, [
     { run: ". api/.venv/bin/activate && make test" },
   ]);
