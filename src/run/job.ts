@@ -11,7 +11,7 @@ import { dropLocalWork, inClone, removeClone } from "./clones.ts";
 import { decide, type Facts, hasLanded, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
 import { digestIn, type JobText } from "./job-text.ts";
-import { dropInherited, hidesFiles, noteInherited, resetSettings } from "./leftovers.ts";
+import { hidesFiles, removeUntracked, resetSettings } from "./leftovers.ts";
 import type { Note, Slot } from "./slots.ts";
 
 /** The stops of `submit` that an edit can answer. Every other question is left to a person. */
@@ -111,7 +111,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
     slot.record({ stage: "finished" });
   }
 
-  /** Makes the clone like a fresh one, apart from its ignored files. Returns the tip. */
+  /** Makes the clone like a fresh one. Returns the tip. */
   async function resetClone(): Promise<string | null> {
     async function start() {
       await context.prepareClone();
@@ -128,7 +128,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
     inClone(slot.directory, (clone) => {
       identityLine(clone.config, "author");
       dropLocalWork(clone, branch!);
-      noteInherited(clone);
+      removeUntracked(clone);
     });
     isReset = true;
     return tip;
@@ -157,14 +157,12 @@ export async function runJob(context: JobContext): Promise<Ending> {
     const hasBegun = slot.note.stage !== "idle" && slot.note.ticket === ticket;
     const repairs = hasBegun ? slot.note.repairs : repairsUsed(facts) + 1;
     onStep(`the agent is repairing task ${task.number} (${task.reason})`);
-    const needsReset = hasBegun ? slot.note.stage === "failed" : !isReset;
-    if (needsReset) await resetClone();
+    if (hasBegun ? slot.note.stage === "failed" : !isReset) await resetClone();
     // The note comes first, so that the job returns to the slot that has the claim.
     slot.record({ stage: "running", ticket, repairs });
     const { result } = await client.show(task.ticket);
     const reopened = await reopen(task);
     if (reopened === null) return slot.record({ stage: "idle", repairs: repairs - 1 });
-    if (needsReset) inClone(slot.directory, noteInherited);
     slot.record({ briefing: afterRefusal(reopened, result) });
     await runAgent(task);
   }
@@ -176,7 +174,6 @@ export async function runJob(context: JobContext): Promise<Ending> {
 
   async function submit(task: TaskStatusDocument | null, facts: Facts): Promise<void> {
     const isSubmitted = newestTicket(task) !== slot.note.ticket;
-    inClone(slot.directory, dropInherited);
     const hasEdits = (await client.diff()).files.length > 0;
     if (task === null && !hasEdits && head() === slot.note.base) throw changedNothing();
     if (isSubmitted && !hasEdits && task?.tickets.some((one) => one.candidate === head())) {
@@ -239,7 +236,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
     ownsKey = digest === job.digest ? ownsKey || !isEarlier : ownsKey && digest === undefined;
     if (ownsKey) return;
     throw new Stopped(
-      `task ${task.number} has used this id, so the agent did not run. A new job needs a new id`,
+      `task ${task.number} has used this id, so the agent did not run. See whether it is this job's. Another job needs a new id`,
       spell("show", task.ticket),
     );
   }

@@ -1,5 +1,5 @@
 /**
- * The clones in which agents work. Each is locked while a job uses it, and kept for the next, with its ignored files.
+ * The clones in which agents work. Each is locked while a job uses it, and cleaned for the next.
  *
  *   STATE/slots/ORIGIN/N/       a clone
  *   STATE/slots/ORIGIN/N.json   its note, which the agent does not see

@@ -25,7 +25,7 @@ export function addPaths(file: string, paths: readonly string[]): void {
 }
 
 /** Lists the files that their user has kept out of git, but that no ignore rule covers. */
-export const UNIGNORED = "AGENTQ_UNIGNORED";
+const UNIGNORED = "AGENTQ_UNIGNORED";
 
 /** @throws `io-error` */
 export const readUnignored = (gitDir: string): Set<string> => readPaths(join(gitDir, UNIGNORED));

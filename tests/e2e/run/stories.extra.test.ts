@@ -197,19 +197,16 @@ scenario("a job inherits no settings, hooks or hidden files", async () => {
   assert.doesNotMatch(git(world.origin.dir, "log", "--format=%an", "main"), /Bot/);
 });
 
-for (const last of [":", "git add -A; git commit -qm Own", "agentq submit -m Own"]) {
-  scenario(`an inherited file that loses its rule does not land after "${last}"`, async () => {
-    const world = await night(`${WITH_GIT}; case $id in
-      a) echo '*.local' > .gitignore; echo a | tee old.local > new.local ;;
-      b) test -e old.local; echo other > .gitignore; echo b > new.local
-         git add new.local; ${last.replace(":", "git reset -q")} ;;
-    esac`);
-    for (const id of ["a", "b"]) await world.enqueue(id);
-    await world.run();
-    assert.equal(git(world.origin.dir, "ls-tree", "--name-only", "main", "old.local"), "");
-    assert.equal(world.show("new.local"), "b");
-  });
-}
+scenario("a job finds no ignored file or folder of an earlier one", async () => {
+  const world = await night(`set -e; case $id in
+    a) printf '*.local\\nout\\n' > .gitignore; mkdir -p out/empty src; touch old.local src/code src/x.local ;;
+    b) test ! -e out; test ! -e src/x.local; test -e src/code; echo other > .gitignore; echo b > new.local ;;
+  esac`);
+  for (const id of ["a", "b"]) await world.enqueue(id);
+  await world.run(0, "--max-attempts", "1");
+  assert.equal(git(world.origin.dir, "ls-tree", "--name-only", "main", "old.local"), "");
+  assert.equal(world.show("new.local"), "b");
+});
 
 scenario("with the default state directory, no check runs below a hidden folder", async () => {
   const where = join(tempDir(), "where");
