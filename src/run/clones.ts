@@ -1,6 +1,6 @@
 /** Makes a slot's clone, with the origin and the settings of the caller's. */
 import fs from "node:fs";
-import { join } from "node:path";
+import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { openConfig } from "../git/config/config.ts";
 import { quoteConfig } from "../git/config/config-file.ts";
@@ -10,6 +10,7 @@ import { parseRemoteUrl, resolveRemote } from "../git/transport/remote.ts";
 import type { Context } from "../landing/client/call/context.ts";
 import type { Client } from "../landing/client/commands/mod.ts";
 import { BACKUP_REFS } from "../landing/clone/working-copy/rebuild/rebuild.ts";
+import { openWorkTree } from "../git/worktree/work-tree.ts";
 import { currentDirectory } from "../platform/fs/directory.ts";
 import { replaceFileDurable, writingTo } from "../platform/fs/durable.ts";
 import { hash } from "../platform/hash.ts";
@@ -106,6 +107,7 @@ export function dropLocalWork(clone: Repository, branch: string): void {
 export function removeClone(directory: string): void {
   writingTo(directory, () => {
     fs.rmSync(join(directory, ".git", INCLUDED_FILE), { force: true });
-    fs.rmSync(directory, { recursive: true, force: true });
+    // Unlike `rm`, this gets into read-only folders.
+    openWorkTree(dirname(directory)).remove(basename(directory));
   });
 }

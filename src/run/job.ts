@@ -11,7 +11,7 @@ import { dropLocalWork, inClone, removeClone } from "./clones.ts";
 import { decide, type Facts, hasLanded, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
 import { digestIn, type JobText } from "./job-text.ts";
-import { hidesFiles, removeUntracked, resetSettings } from "./leftovers.ts";
+import { hasStrayLink, hidesFiles, removeUntracked, resetSettings } from "./leftovers.ts";
 import type { Note, Slot } from "./slots.ts";
 
 /** The stops of `submit` that an edit can answer. Every other question is left to a person. */
@@ -117,7 +117,9 @@ export async function runJob(context: JobContext): Promise<Ending> {
       await context.prepareClone();
       resetSettings(slot.directory);
       if (inClone(slot.directory, hidesFiles)) throw new Error("the index hides files");
-      return await client.start();
+      const started = await client.start();
+      if (inClone(slot.directory, hasStrayLink)) throw new Error("a link has replaced a file");
+      return started;
     }
     const { head: tip, branch } = await start().catch((error) => {
       if (isOfOrigin(error) || isAgentqError(error, "interrupted")) throw error;

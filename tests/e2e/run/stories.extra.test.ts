@@ -208,6 +208,18 @@ scenario("a job finds no ignored file or folder of an earlier one", async () => 
   assert.equal(world.show("new.local"), "b");
 });
 
+scenario("a job inherits no link at a tracked path, and no worktree", async () => {
+  const world = await night(`${WITH_GIT}; case $id in
+    a) mkdir data; touch data/old; echo out > .gitignore; git worktree add -q --detach out ;;
+    b) git worktree add -q --detach out; rm -r data; ln -s ${tempDir()} data; exit 65 ;;
+    c) echo new > data/new; touch other ;;
+  esac`);
+  for (const id of ["a", "b", "c"]) await world.enqueue(id);
+  const { b } = await world.run(1, "--max-attempts", "1");
+  assert.match(b.reason, /65/);
+  assert.equal(world.show("data/new"), "new");
+});
+
 scenario("with the default state directory, no check runs below a hidden folder", async () => {
   const where = join(tempDir(), "where");
   const env = { HOME: tempDir(), AGENTQ_STATE: undefined, XDG_STATE_HOME: undefined };
