@@ -2,6 +2,8 @@
 import type * as z from "zod/mini";
 import { join } from "node:path";
 import { isAgentqError } from "../../../errors.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { directoryId } from "../../../platform/fs/mount.ts";
 import { hash } from "../../../platform/hash.ts";
@@ -22,7 +24,12 @@ import { type LandingSession, recentRepository, stateOrNull } from "./session.ts
 
 type LanderOptions =
   & z.output<typeof landerOptions>
-  & { attempts?: number; noDetach: boolean }
+  & {
+    attempts?: number;
+    noDetach: boolean;
+    /** Names a commit of the clone that the origin may not have yet. */
+    unpushed?: () => Oid | null;
+  }
   & Pick<CloneWorkspaceOptions, "submitterOf">;
 
 /** Translates a call's options into the lander's. */
@@ -76,7 +83,8 @@ async function openWorkspace(
   const decoder = new TextDecoder();
   const shallow = await session.origin.shallow?.(context.signal);
   const repository = await recentRepository(context, session.origin, shallow);
-  const workspace: Workspace = createCloneWorkspace(session.origin, repository, {
+  const origin = await withUnpushed(context, session, repository, options.unpushed?.() ?? null);
+  const workspace: Workspace = createCloneWorkspace(origin, repository, {
     openHost: hostOpener(context, session.queue, () => workspace),
     noTicketCommands: options.noTicketCommands,
     jobs: options.jobs,
@@ -99,6 +107,19 @@ async function openWorkspace(
     },
   });
   return workspace;
+}
+
+/** Gives a private repository the candidate. */
+async function withUnpushed(
+  context: Context,
+  { origin, snapshot: { tip } }: LandingSession,
+  repository: Repository,
+  candidate: Oid | null,
+): Promise<Origin> {
+  const clone = context.repositoryOrNull();
+  if (candidate === null || clone === null || repository === clone) return origin;
+  const { copyUnpushed } = await import("../../setup/init/unpushed.ts");
+  return await copyUnpushed(origin, repository, { clone, candidate, tip }, context.signal);
 }
 
 function hostOpener(context: Context, queue: Queue, workspace: () => Workspace): OpenHost {

@@ -8,6 +8,7 @@ import type { SubmitRequest } from "../outbox/request.ts";
 import type { Outbox, SubmissionRecord } from "../outbox/submissions.ts";
 import type { WaitBudget } from "../outbox/wait-for-holder.ts";
 import type { BeforePush } from "./before-push.ts";
+import type { BesidePush } from "./enqueue.ts";
 
 export interface SubmitOptions {
   readonly clock: Clock;
@@ -30,6 +31,7 @@ export interface SubmitOptions {
   readonly budget?: WaitBudget | undefined;
   /** Takes a free lock in the push of a new ticket. */
   readonly reservation?: LockReservation | undefined;
+  readonly besidePush?: BesidePush | undefined;
   /** With it, simultaneous submits that use this state directory share pushes to a network origin. */
   readonly stateDirectory?: string;
   readonly signal?: AbortSignal;

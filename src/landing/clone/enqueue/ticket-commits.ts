@@ -20,6 +20,8 @@ export async function ticketCommits(
   const commits = snapshot.queueHead === null
     ? [await genesisOf("queue", clock.wall(), format)]
     : [];
+  // A head start reads the chain before the origin has it.
+  if (commits[0]) await chains.remember("queue", commits[0]);
   const entries: TicketEntry[] = [];
   for (const draft of drafts) {
     const before = entries.at(-1) ?? snapshot.queue;

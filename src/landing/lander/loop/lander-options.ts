@@ -8,6 +8,9 @@ import type { FailureWatch } from "../train/watch-failure.ts";
 import type { Workspace } from "../workspace/workspace.ts";
 import type { Action, View } from "./view.ts";
 
+/** The arguments of `onProgress`. */
+export type ProgressLine = readonly [text: string, shown?: string];
+
 /** How a process takes part in landing. */
 export interface ElectionOptions {
   readonly clock: Clock;
@@ -45,6 +48,12 @@ export interface ElectionOptions {
   readonly signs?: LanderLiveness;
   /** The lock that this process may have taken in the push that queued its ticket. */
   readonly reservation?: LockReservation;
+  /** Waits until the run beside the ticket's push has begun or is given up. It returns the progress so far, once. */
+  readonly headStart?: () => Promise<readonly ProgressLine[]>;
+  /** Until this monotonic time, the process may end with its sandbox. So it holds nothing that others would wait for. */
+  readonly settlesAt?: number;
+  /** Resolves when a sleep should end early, or when `signal` aborts. */
+  readonly untilNews?: (signal: AbortSignal) => Promise<void>;
   /** Runs do not survive here, so other machines get some time to take each run first. */
   readonly deferRuns?: boolean;
   /** The caller has asked for a missing branch to be created, whichever ticket comes first. */

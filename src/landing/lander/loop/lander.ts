@@ -16,7 +16,9 @@ import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { numberOf } from "../../queue/chain/chain.ts";
 import { describeMove } from "./base-moved.ts";
 import { decide } from "./decide.ts";
+import { startAhead } from "./head-start.ts";
 import { leave } from "./leave.ts";
+import { anything, hasLoneVerdict, isDone, publishesPass, releaseAndRead, startsRun } from "./lone-ticket.ts";
 import { observe, seenTrain } from "./observe.ts";
 import { createPatience, isUnattended } from "./patience.ts";
 import { perform } from "./perform.ts";
@@ -26,6 +28,7 @@ import { ordersOf, prepareRepeat } from "./publish.ts";
 import { refuseEarly } from "./early/refuse.ts";
 import { createSession, release, type Session } from "./session.ts";
 import type { Action, Next, Turn, Work } from "./view.ts";
+import { notNow } from "./with-lock.ts";
 
 export interface Caller {
   /** Sees each snapshot first. Returns false to wait for the next one. */
@@ -92,17 +95,23 @@ export async function runLander(
     return options.ttl / 4;
   }
 
+  for (const line of await options.headStart?.() ?? []) options.onProgress(...line);
   // A lone ticket's run starts before the next read, unless that read costs no round trip.
   const expected = first === null && queue.chains.isRemote() &&
     await options.reservation?.expected();
   let snapshot = expected || first;
+  /** Set if the next step goes on without reading the refs. */
+  let mayDo = expected ? startsRun : snapshot && anything;
   let resultsSeen = 0;
   let front = snapshot?.next;
   const noteProgress = watchForCheckpoint(session);
   try {
-    for (let isFirst = true;; isFirst = false) {
-      const now = clock.wall();
-      if (!isFirst || snapshot === null) snapshot = await read();
+    for (;;) {
+      const [now, isAllowed] = [clock.wall(), mayDo ?? anything];
+      if (snapshot === null || mayDo === null) {
+        snapshot = isDone(session, snapshot) ? await releaseAndRead(session, read) : await read();
+      }
+      mayDo = null;
       noteProgress(snapshot);
       if (snapshot.next !== front) patience.reset();
       front = snapshot.next;
@@ -113,7 +122,7 @@ export async function runLander(
           snapshot = await refuseEarly(session, snapshot);
         }
         const next = await caller.onSnapshot(snapshot)
-          ? await step(session, snapshot, now, snapshot !== expected)
+          ? await step(session, snapshot, now, isAllowed)
           : null;
         if (next === "read") continue;
         patience.reset();
@@ -122,6 +131,7 @@ export async function runLander(
         if (text) options.onProgress(text, shownTurn(next.turn, snapshot, until ?? null));
         errors.reset();
         await sleep(session, snapshot, next, pace(snapshot, session.seat.held() ? 0 : until));
+        if (hasLoneVerdict(session, snapshot)) mayDo = publishesPass;
       } catch (error) {
         await clock.sleep(await recover(error, snapshot), signal);
       }
@@ -149,13 +159,13 @@ function watchForCheckpoint(session: Session): (snapshot: Snapshot) => void {
 
 /**
  * Observes, decides and performs until the refs have to be read again.
- * @param wasRead false for a snapshot that only follows from a won push. It may start runs, and nothing else.
+ * @param isAllowed any other action needs a newer snapshot
  */
 async function step(
   session: Session,
   snapshot: Snapshot,
   now: number,
-  wasRead: boolean,
+  isAllowed: (action: Action) => boolean,
 ): Promise<Exclude<Next, Snapshot>> {
   for (;;) {
     const lock = await session.seat.look(snapshot);
@@ -168,7 +178,12 @@ async function step(
       }
       let next: Next = snapshot;
       for (const action of decide(view)) {
-        if (!wasRead && !needsNoRead(action)) return "read";
+        if (!isAllowed(action)) return "read";
+        const { clock, settlesAt = -Infinity } = session.options;
+        if (clock.monotonic() < settlesAt && holdsOthersUp(action)) {
+          await startAhead(session, snapshot, true, signal);
+          return notNow("the waiter is starting", Math.max(0, settlesAt - clock.monotonic()));
+        }
         if (action.do !== "sleep") session.options.onAction?.(view, action);
         next = await perform(session, { ...view, snapshot: next }, action, signal);
         if (next === "read" || "do" in next) break;
@@ -181,8 +196,9 @@ async function step(
   }
 }
 
-/** These change no ref. A run belongs to its commit, so one on an outdated tip is only stopped again. */
-const needsNoRead = (action: Action): boolean => action.do === "start" || action.do === "note";
+/** What others would have to wait for if this process ended now. A publication is over with its push. */
+const holdsOthersUp = (action: Action): boolean =>
+  ["start", "post", "stage"].includes(action.do) || action.do === "take" && !action.lazily;
 
 function rememberFront(session: Session, { front, train: { places: [first] } }: Work): void {
   if (front === null) return;
@@ -256,9 +272,11 @@ async function sleep(
     seat.held() ? HOLDER_MS : Infinity,
   );
   const [host, load] = [asked?.lacksCpus, tools?.workspace.runner.load];
-  const wake = host && load && tools
-    ? (signal: AbortSignal) =>
-      Promise.race([tools.local.untilEnd(signal), load.untilChange(host.from, host.load, signal)])
-    : tools?.local.untilEnd;
+  const causes = [
+    tools?.local.untilEnd,
+    host && load && ((signal: AbortSignal) => load.untilChange(host.from, host.load, signal)),
+    session.options.untilNews,
+  ].filter((cause) => cause !== undefined);
+  const wake = (signal: AbortSignal) => Promise.race(causes.map((cause) => cause(signal)));
   if (!hasNews) await whileValid(session, (signal) => polling.sleepOrWake(clock, ms, signal, wake));
 }

@@ -61,6 +61,19 @@ export async function lookAtTrain(
   return work && seenTrain(session, snapshot, work);
 }
 
+/** The view of a process that only wants to start its own run, and so takes no lock to find out whether it may. */
+export async function observeAhead(
+  session: Session,
+  snapshot: Snapshot,
+  lock: View["lock"],
+  signal: AbortSignal,
+): Promise<View> {
+  const view = await observeControl(session, snapshot, lock, session.options.clock.wall(), signal);
+  if (lock.state === "ours") return await observeQueue(session, view, signal);
+  if (view.end || unfinishedPublication(snapshot, view.control)) return view;
+  return { ...view, work: await observeWork(session, view, signal) };
+}
+
 /** The view without the branch and the work. */
 async function observeControl(
   session: Session,
@@ -91,7 +104,7 @@ async function observeQueue(session: Session, view: View, signal: AbortSignal): 
   const isPaused = end?.why === "paused";
   // A pause cannot stop a move that the host was asked for, so that is finished first.
   const isAsked = control.announced?.some(({ byHost }) => byHost) === true;
-  if (end && (isPaused ? !isAsked : lock.state !== "ours")) return view;
+  if (end && (isPaused ? !isAsked : lock.state !== "ours" && !session.examinesBranch)) return view;
   if (lock.state !== "ours" && !end && !await worksWithoutLock(session, view)) return view;
   // Whoever holds the lock for these tickets will meet the same error, and decides what it means.
   const workIfReadable = () =>

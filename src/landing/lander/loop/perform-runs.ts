@@ -1,5 +1,6 @@
 /** Carries out the actions that start and post runs. */
 import { isAgentqError } from "../../../errors.ts";
+import type { RunRequest } from "../../checks/runs/types.ts";
 import { numberOf } from "../../queue/chain/chain.ts";
 import type { Snapshot } from "../../queue/chain/snapshot.ts";
 import { isRunning } from "../train/facts.ts";
@@ -18,6 +19,7 @@ export async function start(
   { snapshot, work }: View,
   { span: { cars, checks, subject }, fresh }: Action & { do: "start" },
   signal: AbortSignal,
+  headStart?: RunRequest["headStart"],
 ): Promise<Next> {
   const { local, assembler } = await openTools(session);
   if (local.hasChanged()) return "read";
@@ -36,6 +38,7 @@ export async function start(
     retries: 0,
     stopTimeout: work!.config.stopTimeout,
     isUrgent: work!.isUrgent,
+    headStart,
   }, signal);
   // Nothing has changed if another process is about to start its run.
   return local.hasChanged() ? snapshot : notNow("waiting for another process on this machine", 200);

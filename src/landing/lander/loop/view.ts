@@ -104,6 +104,8 @@ export interface Work extends Known {
   readonly staged: readonly HostedRun[];
   /** The ids of the local runs that this process, of all in the state directory, posts and publishes. */
   readonly attended: readonly string[];
+  /** Those of them that began as head starts, and so without a claim. */
+  readonly headStarts?: readonly string[];
   /** Milliseconds since the last verdict, result or release, or since the first ticket was queued. */
   readonly quietMs: number;
   /** The same, but of the verdicts only those about the first ticket count. */

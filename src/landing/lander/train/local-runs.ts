@@ -19,7 +19,8 @@ export interface LocalRuns extends CheckProvider<RunRequest, LocalRun> {
 /** A detached waiter calls the lander again for each ticket that it gains, and its runs outlast those calls. */
 const startedWith = new WeakMap<Runner, Set<string>>();
 
-export function createLocalRuns(runner: Runner, clock: Clock): LocalRuns {
+/** @param isWaiter the runs that this clone's submits have left to their waiter count as started by this process */
+export function createLocalRuns(runner: Runner, clock: Clock, isWaiter = false): LocalRuns {
   const started = startedWith.get(runner) ?? new Set<string>();
   startedWith.set(runner, started);
   const startedBefore = new Set(started);
@@ -41,6 +42,9 @@ export function createLocalRuns(runner: Runner, clock: Clock): LocalRuns {
     async poll() {
       listed = list();
       for (const id of started) if (!listed.some((run) => run.id === id)) started.delete(id);
+      for (const { id, machine, headStart } of isWaiter ? listed : []) {
+        if (headStart?.isLeft && machine === runner.machine) started.add(id);
+      }
       hasNeighbours ||= listed.some(({ id, outcome }) => outcome === null && !started.has(id));
       await runner.untilOutputPassed();
       return listed;

@@ -26,6 +26,7 @@ import { createRefusalRecorder } from "./refusals.ts";
 import { ticketsIn, writeNote } from "./registry.ts";
 import { createSubmitters } from "./submitters.ts";
 import { WATCH_MS, whenUnchanged } from "./time-limit.ts";
+import { numberOf } from "../../../queue/chain/chain.ts";
 import { mayPass } from "../../../queue/chain/passing-refusal.ts";
 import { createPatience } from "../../../lander/loop/patience.ts";
 import { isOutage } from "../../../lander/loop/polling.ts";
@@ -34,11 +35,14 @@ import type { Snapshot } from "../../../queue/chain/snapshot.ts";
 import { rereadUnlessRenamed } from "../lost-branch.ts";
 
 /** A sandbox or container that ends with the call has done so by then, before anything is claimed. */
-const START_DELAY_MS = 1000;
+const SETTLING_MS = 1000;
+const NEW_TICKET_POLL_MS = 100;
 /** The waiter ends when it has been awake for this long since it last gained or finished a ticket. */
 const TIME_LIMIT_MS = 3600_000;
 const RETRY_MS = { first: 1000, longest: 15_000 } as const;
 const MAX_ERROR = 500;
+
+type Assignment = WaiterAssignment & { readonly settlesAt: number };
 
 /** @returns the exit code */
 export async function runWaiter(): Promise<number> {
@@ -72,8 +76,8 @@ export async function runWaiter(): Promise<number> {
 
   note(null);
   try {
-    await systemClock.sleep(START_DELAY_MS, stop.signal);
-    await landThroughOutages(assignment, stop.signal, note);
+    const settlesAt = systemClock.monotonic() + SETTLING_MS;
+    await landThroughOutages({ ...assignment, settlesAt }, stop.signal, note);
     fs.rmSync(`${directory}.json`, { force: true });
     return 0;
   } catch (error) {
@@ -95,7 +99,7 @@ async function lockForLife(directory: string): Promise<boolean> {
 
 /** Nobody is there to run the command again, so the waiter starts over after each error that may pass. */
 async function landThroughOutages(
-  assignment: WaiterAssignment,
+  assignment: Assignment,
   signal: AbortSignal,
   note: (error: string | null) => void,
 ): Promise<void> {
@@ -124,7 +128,7 @@ async function landThroughOutages(
 }
 
 async function landAll(
-  { directory, settings, options }: WaiterAssignment,
+  { directory, settings, options, settlesAt }: Assignment,
   signal: AbortSignal,
   note: (error: string | null) => void,
   onConnected: () => void,
@@ -143,6 +147,7 @@ async function landAll(
     const lander = landerOptionsOf(context, { ...options, ...own }, session);
     const refusals = createRefusalRecorder(tasksOf(context), session.queue, signal);
     let { tip } = session.snapshot;
+    let unused: Snapshot | null = session.snapshot;
     for (;;) {
       // A waiter starts no run behind its ticket, so this one waits for its newest.
       const ticket = ticketsIn(directory).at(-1);
@@ -158,8 +163,12 @@ async function landAll(
         refusals.notice(now, ticketsIn(directory));
         return hadBranch && tip === null || ticketsIn(directory).at(-1) !== ticket;
       };
-      const result = await waitForTicket(session.queue, null, ticket, {
+      const begin = unused && ticket <= numberOf(unused.queue) ? unused : null;
+      unused = null;
+      const result = await waitForTicket(session.queue, begin, ticket, {
         ...lander,
+        settlesAt,
+        untilNews: (signal) => untilNewTicket(directory, ticket, signal),
         timeout: TIME_LIMIT_MS,
         stopsAt,
         unattended: true,
@@ -173,6 +182,16 @@ async function landAll(
     await finishBackgroundWork(context);
     context.close();
     context.repository().close();
+  }
+}
+
+async function untilNewTicket(
+  directory: string,
+  ticket: number,
+  signal: AbortSignal,
+): Promise<void> {
+  while (!signal.aborted && ticketsIn(directory).at(-1) === ticket) {
+    await systemClock.sleep(NEW_TICKET_POLL_MS, signal).catch(() => {});
   }
 }
 

@@ -1,0 +1,99 @@
+/** Lets a submit start its ticket's run beside the ticket's push. See lander/loop/head-start.ts. */
+import fs from "node:fs";
+import { join } from "node:path";
+import process from "node:process";
+import type { Oid } from "../../../git/types.ts";
+import type { BesidePush } from "../../clone/enqueue/enqueue.ts";
+import type { HeadStart } from "../../lander/loop/head-start.ts";
+import type { ElectionOptions, ProgressLine } from "../../lander/loop/lander-options.ts";
+import type { Queue } from "../../queue/chain/snapshot.ts";
+import type { Context } from "../call/context.ts";
+import { type LandingSession, recentRepository } from "../call/session.ts";
+import type { Pipeline } from "./types.ts";
+
+/** A push that ends sooner leaves no time to gain, and the head start would only hold up its answer. */
+const QUICK_PUSH_MS = 50;
+/** How long a waiting submit goes on preparing once its ticket is queued. Its lander then does so, and renews the lock. */
+const PATIENCE_MS = 3000;
+/** A checkout of more than about 5,000 files may outlast the push, so a background submit leaves it to its waiter. */
+const MAX_INDEX_BYTES = 512 * 1024;
+
+function mayStart({ context, options, budget }: Pipeline): boolean {
+  if (options.jobs === 0) return false;
+  if (!options.noWait) return budget.left > 0;
+  // The first process of a container takes its runs with it.
+  if (!options.background || options.noDetach || process.pid === 1) return false;
+  const index = fs.statSync(join(context.repository().gitDir, "index"), { throwIfNoEntry: false });
+  return (index?.size ?? 0) <= MAX_INDEX_BYTES;
+}
+
+const prefetched = new WeakMap<Queue, Promise<unknown>>();
+
+/** Reads the tip and the lanes while the submit is being admitted, because the run will need both. */
+export function prefetchForRun(pipeline: Pipeline, session: LandingSession): void {
+  const { context } = pipeline;
+  const { queue, snapshot } = session;
+  if (!queue.chains.isRemote() || !mayStart(pipeline)) return;
+  const ended = new AbortController();
+  context.defer(() => ended.abort());
+  const signal = AbortSignal.any([context.signal, ended.signal]);
+  async function readLanes(): Promise<void> {
+    const { openLanes } = await import("../../lander/train/lanes.ts");
+    await openLanes(queue, () => {}).read(snapshot, signal);
+  }
+  prefetched.set(queue, Promise.allSettled([fetchTip(context, session, signal), readLanes()]));
+}
+
+/** Admission fetches the tip into the clone, but a shallow clone's checks use a private repository. */
+async function fetchTip(
+  context: Context,
+  { origin, snapshot: { tip } }: LandingSession,
+  signal: AbortSignal,
+): Promise<void> {
+  if (tip === null || context.repository().shallow.size === 0) return;
+  const { createWorkingObjects } = await import("../../queue/objects/working-objects.ts");
+  const { objects } = await recentRepository(context, origin, await origin.shallow?.(signal));
+  await createWorkingObjects(origin, objects).ensure([tip], signal);
+}
+
+export interface SubmitsHeadStart {
+  /** The candidate, while its run is being prepared without the origin. */
+  unpushed(): Oid | null;
+  besidePush(lander: ElectionOptions): BesidePush | undefined;
+  /** See `ElectionOptions.headStart`. */
+  join(): Promise<readonly ProgressLine[]>;
+  /** Gives up a run that has not begun yet. */
+  end(): Promise<void>;
+}
+
+export function createHeadStart(pipeline: Pipeline, { queue }: LandingSession): SubmitsHeadStart {
+  const isLeft = pipeline.options.noWait === true;
+  let candidate: Oid | null = null;
+  let begun: Promise<HeadStart> | undefined;
+
+  const besidePush = (lander: ElectionOptions): BesidePush => (snapshot, entries) => {
+    async function workshop(): ReturnType<ElectionOptions["workshop"]> {
+      await prefetched.get(queue);
+      return await lander.workshop();
+    }
+    async function begin(): Promise<HeadStart> {
+      candidate = entries[0]!.message.candidate;
+      const { beginHeadStart } = await import("../../lander/loop/head-start.ts");
+      return beginHeadStart(queue, snapshot, entries, { ...lander, workshop, isLeft });
+    }
+    const delay = isLeft || !queue.chains.isRemote() ? QUICK_PUSH_MS : 0;
+    const timer = setTimeout(() => begun = begin(), delay);
+    return async (isQueued) => {
+      clearTimeout(timer);
+      if (!isQueued) await (await begun)?.discard();
+    };
+  };
+
+  return {
+    unpushed: () => candidate,
+    besidePush: (lander) => mayStart(pipeline) ? besidePush(lander) : undefined,
+    join: async () =>
+      await (await begun)?.finish(Math.min(PATIENCE_MS, pipeline.budget.left)) ?? [],
+    end: async () => void await (await begun)?.finish(0),
+  };
+}
