@@ -27,6 +27,7 @@ function merged(path, texts) {
 // Each side has its part in place of the tilde.
 const TS = ["a.ts", 'import a from "a";\n~'];
 const TS_CLASS = ["a.ts", "class A {\n  a() {}\n~}\n"];
+const CJS = ["a.js", "function A() {}\nexports.a = () => 1;\n~"];
 const PY = ["a.py", "import os\n~"];
 const PY_CLASS = ["a.py", "class A:\n    a: int\n~"];
 const RS = ["a.rs", "use a::a;\n~"];
@@ -62,6 +63,12 @@ const MERGED = [
   ["tests with a title on its own line", TS, 'test(\n  "NAME",\n  () => {},\n);\n'],
   ["first imports", ["a.ts", "~run();\n"], 'import NAME from "NAME";\n'],
   ["require", ["a.js", '"use strict";\n~run();\n'], 'const { NAME } = require("./NAME");\n'],
+  ["exported functions", CJS, "exports.NAME = list => {\n  return list[0];\n};\n"],
+  ["functions of module.exports", CJS, "module.exports.NAME = async function NAME(x, y) {\n  exports.a();\n}\n"],
+  ["methods of a prototype", CJS, "Http2.prototype.NAME = function* () {};\n"],
+  ["one name on two objects", CJS, "A.prototype.b = function () {};\n", "exports.b = () => 2;\n"],
+  ["an exported function beside a local one", CJS, "exports.b = () => 2;\n", "function b() {}\n"],
+  ["assignments above a later module.exports", ["a.js", "function A() {}\n~module.exports = A;\n"], "A.prototype.NAME = function () {};\n"],
   ["a value beside a function", TS, "const b = 4;\n", "function c() {}\n"],
   ["Python classes without values", PY, '@dataclass\nclass NAME(Error):\n    """Text."""\n    x: int\n    def m(self): pass\n'],
   ["empty Python classes", PY, "class NAME(Error): ...\n"],
@@ -128,6 +135,20 @@ const CONFLICTS = [
   ["a call that has no title", ORDER, TS, 'test(NAME, f("NAME"));\n'],
   ["one title for two tables", NAME, TS, 'it.each([NAME])("x", f);\n'],
   ["a statement beside a function", ORDER, TS, "run();\n", "function c() {}\n"],
+  ["exported values", ORDER, CJS, "exports.NAME = 4;\n"],
+  ["exported results of a call", ORDER, CJS, "exports.NAME = function () {}();\n"],
+  ["two targets of one assignment", ORDER, CJS, "exports.NAME = exports.x = () => 1;\n"],
+  ["an expression after an assigned function", ORDER, CJS, "exports.NAME = () => 1, run();\n"],
+  ["functions of other objects", ORDER, CJS, "app.NAME = () => 1;\n"],
+  ["methods that a suite patches", ORDER, ["a.js", 'describe("a", () => {\n  it("a", f);\n~});\n'], "  A.prototype.NAME = () => 1;\n"],
+  ["one export in two spellings", NAME, CJS, "exports.b = () => 1;\n", "module.exports.b = () => 2;\n"],
+  ["one method of a prototype", NAME, CJS, "A.prototype.m = () => NAME;\n"],
+  ["a function that the base exports", ORDER, CJS, "module.exports.a = () => 2;\n", "exports.c = () => 3;\n"],
+  ["a value that the base exports", ORDER, ["a.js", "exports.b = null;\n~"], "exports.NAME = () => 1;\n"],
+  ["a key of the base's module.exports", ORDER, ["a.js", "module.exports = { b };\n~"], "module.exports.NAME = () => 1;\n"],
+  ["a method of the base's class", ORDER, ["a.js", "class A {\n  b() {}\n}\n~"], "A.prototype.NAME = () => 1;\n"],
+  ["a new module.exports", ORDER, CJS, "exports.b = () => 1;\n", "module.exports = A;\n"],
+  ["a value that replaces a prototype", ORDER, CJS, "A.prototype.b = () => 1;\n", "const c = A.prototype = {};\n"],
   ["fields of a data class", ORDER, PY_CLASS, "    NAME: int\n"],
   ["a keyword of a class", VALUE, PY, "class NAME(Error, code=LATE): pass\n"],
   ["routes named like tests", ORDER, PY, '@app.patch("/NAME")\ndef test_NAME(): pass\n'],
@@ -235,6 +256,35 @@ describe("the conflict stays, and says why", () => {
   }
 });
 
+describe("an assigned function, when the other side also changes another place", () => {
+  const file = (added, end) => `function A() {}\n${added}function z() {}\n${end}`;
+  const [exported, method] = ["exports.b = () => 1;\n", "B.prototype.b = () => 1;\n"];
+  const helper = "function c() {}\n";
+  const mergedWith = (assignment, before, after) =>
+    merged("a.js", [file("", before), file(assignment, before), file(helper, after)]).text;
+
+  const DISPUTES = {
+    "a new module.exports would discard it": [exported, "", "module.exports = { c };\n"],
+    "a new prototype would discard it": [method, "", "B.prototype = Object.create(A.prototype);\n"],
+    "a helper may replace the prototype": [method, "", "inherits(B, A);\n"],
+    "a value would replace it": [exported, "", "exports.b = 2;\n"],
+    "a function would replace it": [exported, "", "module.exports.b = () => 2;\n"],
+    "a class gets the same method": [method, "class B {\n}\n", "class B {\n  b() {}\n}\n"],
+  };
+  for (const [name, parts] of Object.entries(DISPUTES)) {
+    test(`conflicts if ${name}`, () => assert.equal(mergedWith(...parts), null));
+  }
+
+  test("is kept if that change leaves its object alone", () => {
+    assert.equal(mergedWith(exported, "", "run();\n"), file(helper + exported, "run();\n"));
+  });
+
+  test("is kept if that change edits another assigned function", () => {
+    const [before, after] = ["exports.y = () => 1;\n", "exports.y = () => 2;\n"];
+    assert.equal(mergedWith(exported, before, after), file(helper + exported, after));
+  });
+});
+
 describe("on a branch", () => {
   const SETTINGS = {
     mergeByName: true,
@@ -266,6 +316,7 @@ test("a result never depends on the order of the sides, and has each line of bot
   const places = [
     TS,
     TS_CLASS,
+    CJS,
     PY,
     PY_CLASS,
     RS,

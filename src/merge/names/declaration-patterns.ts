@@ -14,8 +14,11 @@ const TYPED_NAME = /(#?[\w$]+)[?!]? ?(?::(?:=>|[^=;])*)?/;
 const ARROW = /(?:(?:<.*?> ?)?\(\) ?(?::.*?)?|[\w$]+ ?)=>(?![^,]*,.*=(?!>))[^;]*/;
 /** `function a(): T {}`, but not `function () {}()` */
 const FUNCTION = /function\b[^(]*\(\) ?(?::[^=;]*)?\{\}/;
+const EQUALS_FUNCTION = join(/= ?(?:async ?)?/, either(ARROW, FUNCTION), /;?$/);
+/** `exports.a`, with or without `module.`, and `A.prototype.a`. A comma would begin another expression. */
+const ASSIGNED_NAME = /^(?!.*,)(?:module\.(?=exports\.))?((?:exports|[\w$]+\.prototype)\.[\w$]+) ?/;
 const scriptBindings = (start: RegExp): Patterns => ({
-  function: join(start, TYPED_NAME, /= ?(?:async ?)?/, either(ARROW, FUNCTION), /;?$/),
+  function: join(start, TYPED_NAME, EQUALS_FUNCTION),
   value: join(start, TYPED_NAME, /=(?!>)[^;]*;?$/),
   field: join(start, TYPED_NAME, /;?$/),
 });
@@ -30,6 +33,7 @@ const SCRIPT: Row = {
     class: /^(?:(?:export|declare|abstract) )*class ([\w$]+)[^;]*\{\};?$/,
     interface: /^(?:export )?type ([\w$]+)[^{|]*= (?:[^{|]*& )?\{\};?$/, // type A<T> = B & {}
     ...scriptBindings(/^(?:export )?(?:const|let|var) /),
+    assignment: join(ASSIGNED_NAME, EQUALS_FUNCTION),
     // `it()`, `test.skip.each()()`, but no hook such as `test.beforeEach()`
     test:
       /^(?:describe|context|suite|test|it)(?:\.(?:describe|only|skip|todo|each|for|concurrent|serial|fails|failing|skipIf|runIf)(?:<[^.]*>)?(?:\(\)|")?)* ?\(\);?$/,

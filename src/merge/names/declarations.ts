@@ -1,4 +1,5 @@
 /** Turns a row of declaration-patterns.ts into a language. Whatever no pattern of the row matches is a statement. */
+import { assignedFunction } from "./assignments.ts";
 import {
   type Above,
   type Declaration,
@@ -12,7 +13,7 @@ import { codeOf, textOf } from "./source-lines.ts";
 
 /** A `field` has no value, an `extension` adds members to a type, and `inert` code runs nothing. */
 type Kind = Code | Data | "namespace" | "interface" | "class" | "struct" | "extension";
-type Code = "import" | "test" | "function" | "property" | "inert";
+type Code = "import" | "test" | "function" | "assignment" | "property" | "inert";
 type Data = "value" | "field" | "enum" | "alias";
 const BODIES: Readonly<Record<string, Scope>> = {
   namespace: "file",
@@ -130,6 +131,7 @@ function declared(
   const name = pattern?.exec(head)?.[1]?.replace('"', () => literal(text, code, /("+)/d)!) ?? "";
   if (kind === undefined) return row.declarationOf?.(text, code, scope) ?? null;
   if (kind === "import") return importOf(text.replace(/["';\s]+/g, " "), name);
+  if (kind === "assignment") return scope === "file" ? assignedFunction(name) : null;
   if (kind === "inert") return { ...unnamed("statement", text), isInert: true };
   if (kind === "value" || kind === "enum" && /["=]|\b\d/.test(code)) return value(text, name);
   // The order of the fields of a struct or a data class is that of its constructor.
@@ -210,6 +212,7 @@ export function languageOf(row: Row): Language {
         key,
         claims: [...kept, ...others, ...taken],
         isInert: found.isInert && !isRegistered,
+        assigns: found.assigns,
       };
     };
     return { ...found, review };

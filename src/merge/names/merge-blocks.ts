@@ -3,6 +3,7 @@
  * merged by line if possible, and otherwise by name. Every choice is symmetric, so the order of the sides does not matter.
  */
 import { countEach, groupBy } from "../../platform/group-by.ts";
+import { reviewAssignments } from "./assignments.ts";
 import { type Block, type Entry, renderEntries, STATEMENT_CLAIM, unnamed } from "./outline.ts";
 
 /** The base's version, and the versions of the two sides. */
@@ -76,7 +77,11 @@ export function numbered(blocks: Three<Block>): Three<Numbered[]> {
     const isNew = base === 0 && kind !== "member";
     return blocks[0].isStrict && (isRepeated || isNew) ? text : key;
   }
-  return mapThree(blocks, ({ entries }) => withIds(entries, keyOf));
+  const [base, left, right] = mapThree(blocks, ({ entries }) => entries);
+  return mapThree(
+    [base, reviewAssignments(base, left, right), reviewAssignments(base, right, left)],
+    (entries) => withIds(entries, keyOf),
+  );
 }
 
 function withIds(entries: readonly Entry[], keyOf: (entry: Entry) => string): Numbered[] {
