@@ -166,8 +166,13 @@ export interface Origin {
   /**
    * Lists HEAD and the refs that start with one of `prefixes`, in one advertisement. A broken ref may have the
    * zero id.
+   * @param onListed may receive the refs early, from a wrapper that has a further request to make before it returns
    */
-  refs(prefixes: readonly string[], signal?: AbortSignal): Promise<RefSnapshot>;
+  refs(
+    prefixes: readonly string[],
+    signal?: AbortSignal,
+    onListed?: (listing: RefSnapshot) => void,
+  ): Promise<RefSnapshot>;
   /** Null if the server does not say, as old ones do for an empty repository. After `refs` it needs no request. */
   objectFormat?(signal?: AbortSignal): Promise<ObjectFormat | null>;
   /** The files on which opening this origin and {@link refs} depend. Known only for an origin on disk. */

@@ -43,12 +43,14 @@ export function withDefaultBranch(context: Context, origin: Origin): Origin {
   let found: Decision | null = null;
   let pending: Promise<unknown> | null = null;
 
-  async function refs(prefixes: readonly string[], signal?: AbortSignal): Promise<Listing> {
+  async function refs(
+    ...[prefixes, signal, onListed]: Parameters<Origin["refs"]>
+  ): Promise<Listing> {
     while (pending) await pending;
     let listing: RefSnapshot;
     if (found) listing = await origin.refs(prefixes, signal);
     else {
-      const search = findDefault(context, origin, prefixes, listed, signal);
+      const search = findDefault(context, origin, prefixes, listed, signal, onListed);
       pending = search.catch(() => {}).finally(() => pending = null);
       ({ listing, found } = await search);
     }
@@ -76,6 +78,7 @@ async function findDefault(
   asked: readonly string[],
   listed: Set<string>,
   signal: AbortSignal | undefined,
+  onListed: ((listing: RefSnapshot) => void) | undefined,
 ): Promise<{ listing: RefSnapshot; found: Decision }> {
   const seen = lastSeen(context);
   const queues = `${context.namespace}/`;
@@ -108,6 +111,8 @@ async function findDefault(
     let setting = tip && saved?.tip === tip ? saved.setting : settingAtHand(context, origin, tip);
     const older = seen.settingOf(name);
     if (tip && setting === undefined && (mustBeCurrent || older === undefined && isNeeded)) {
+      if (name === target && !origin.objects()) onListed?.(listing);
+      onListed = undefined;
       setting = await fetchSetting(context, origin, tip, name === target, signal);
     }
     return setting === undefined ? { setting: older ?? null } : { setting, tip };

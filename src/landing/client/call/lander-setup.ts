@@ -28,7 +28,7 @@ type LanderOptions =
     attempts?: number;
     noDetach: boolean;
     /** Names a commit of the clone that the origin may not have yet. */
-    unpushed?: () => Oid | null;
+    unpushed?: () => Promise<Oid | null>;
   }
   & Pick<CloneWorkspaceOptions, "submitterOf">;
 
@@ -81,9 +81,10 @@ async function openWorkspace(
 ): Promise<Workspace> {
   const { createCloneWorkspace } = await import("../../lander/workspace/clone-workspace.ts");
   const decoder = new TextDecoder();
+  const unpushed = await options.unpushed?.() ?? null;
   const shallow = await session.origin.shallow?.(context.signal);
   const repository = await recentRepository(context, session.origin, shallow);
-  const origin = await withUnpushed(context, session, repository, options.unpushed?.() ?? null);
+  const origin = await withUnpushed(context, session, repository, unpushed);
   const workspace: Workspace = createCloneWorkspace(origin, repository, {
     openHost: hostOpener(context, session.queue, () => workspace),
     noTicketCommands: options.noTicketCommands,

@@ -9,10 +9,10 @@ const FRESH_MS = 2000;
 export function listingTagsAhead(origin: Origin): Origin {
   let first: { prefixes: readonly string[]; listing: RefSnapshot; at: number } | undefined;
 
-  const refs: Origin["refs"] = async (prefixes, signal) => {
+  const refs: Origin["refs"] = async (prefixes, signal, onListed) => {
     if (first === undefined) {
       const [all, at] = [[...prefixes, TAGS], systemClock.monotonic()];
-      first = { prefixes: all, listing: await origin.refs(all, signal), at };
+      first = { prefixes: all, listing: await origin.refs(all, signal, onListed), at };
       return only(prefixes, first.listing);
     }
     const { prefixes: listed, listing, at } = first;

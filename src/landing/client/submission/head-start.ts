@@ -6,8 +6,6 @@ import type { Oid } from "../../../git/types.ts";
 import type { BesidePush } from "../../clone/enqueue/enqueue.ts";
 import type { HeadStart } from "../../lander/loop/head-start.ts";
 import type { ElectionOptions, ProgressLine } from "../../lander/loop/lander-options.ts";
-import type { Queue } from "../../queue/chain/snapshot.ts";
-import type { Context } from "../call/context.ts";
 import { type LandingSession, recentRepository } from "../call/session.ts";
 import type { Pipeline } from "./types.ts";
 
@@ -27,38 +25,31 @@ function mayStart({ context, options, budget }: Pipeline): boolean {
   return (index?.size ?? 0) <= MAX_INDEX_BYTES;
 }
 
-const prefetched = new WeakMap<Queue, Promise<unknown>>();
+/** By the signal of the call. */
+const prefetched = new WeakMap<AbortSignal, Promise<void>>();
 
-/** Reads the tip and the lanes while the submit is being admitted, because the run will need both. */
-export function prefetchForRun(pipeline: Pipeline, session: LandingSession): void {
+/** Admission fetches the tip into the clone. A shallow clone's run needs it in a private repository, so it is fetched meanwhile. */
+export function prefetchTip(pipeline: Pipeline, tip: Oid | null): void {
   const { context } = pipeline;
-  const { queue, snapshot } = session;
-  if (!queue.chains.isRemote() || !mayStart(pipeline)) return;
+  if (tip === null || prefetched.has(context.signal)) return;
+  if (context.repository().shallow.size === 0 || !mayStart(pipeline)) return;
   const ended = new AbortController();
   context.defer(() => ended.abort());
   const signal = AbortSignal.any([context.signal, ended.signal]);
-  async function readLanes(): Promise<void> {
-    const { openLanes } = await import("../../lander/train/lanes.ts");
-    await openLanes(queue, () => {}).read(snapshot, signal);
+  async function fetch(): Promise<void> {
+    const origin = await context.origin();
+    if (origin.objects()) return;
+    const { createWorkingObjects } = await import("../../queue/objects/working-objects.ts");
+    const { objects } = await recentRepository(context, origin, await origin.shallow?.(signal));
+    await createWorkingObjects(origin, objects).ensure([tip!], signal);
   }
-  prefetched.set(queue, Promise.allSettled([fetchTip(context, session, signal), readLanes()]));
-}
-
-/** Admission fetches the tip into the clone, but a shallow clone's checks use a private repository. */
-async function fetchTip(
-  context: Context,
-  { origin, snapshot: { tip } }: LandingSession,
-  signal: AbortSignal,
-): Promise<void> {
-  if (tip === null || context.repository().shallow.size === 0) return;
-  const { createWorkingObjects } = await import("../../queue/objects/working-objects.ts");
-  const { objects } = await recentRepository(context, origin, await origin.shallow?.(signal));
-  await createWorkingObjects(origin, objects).ensure([tip], signal);
+  // The lander fetches it again, and reports any error.
+  prefetched.set(context.signal, fetch().catch(() => {}));
 }
 
 export interface SubmitsHeadStart {
-  /** The candidate, while its run is being prepared without the origin. */
-  unpushed(): Oid | null;
+  /** Waits for the tip. Returns the candidate if its run is being prepared without the origin. */
+  unpushed(): Promise<Oid | null>;
   besidePush(lander: ElectionOptions): BesidePush | undefined;
   /** See `ElectionOptions.headStart`. */
   join(): Promise<readonly ProgressLine[]>;
@@ -72,14 +63,10 @@ export function createHeadStart(pipeline: Pipeline, { queue }: LandingSession): 
   let begun: Promise<HeadStart> | undefined;
 
   const besidePush = (lander: ElectionOptions): BesidePush => (snapshot, entries) => {
-    async function workshop(): ReturnType<ElectionOptions["workshop"]> {
-      await prefetched.get(queue);
-      return await lander.workshop();
-    }
     async function begin(): Promise<HeadStart> {
       candidate = entries[0]!.message.candidate;
       const { beginHeadStart } = await import("../../lander/loop/head-start.ts");
-      return beginHeadStart(queue, snapshot, entries, { ...lander, workshop, isLeft });
+      return beginHeadStart(queue, snapshot, entries, { ...lander, isLeft });
     }
     const delay = isLeft || !queue.chains.isRemote() ? QUICK_PUSH_MS : 0;
     const timer = setTimeout(() => begun = begin(), delay);
@@ -90,7 +77,10 @@ export function createHeadStart(pipeline: Pipeline, { queue }: LandingSession): 
   };
 
   return {
-    unpushed: () => candidate,
+    async unpushed() {
+      await prefetched.get(pipeline.context.signal);
+      return candidate;
+    },
     besidePush: (lander) => mayStart(pipeline) ? besidePush(lander) : undefined,
     join: async () =>
       await (await begun)?.finish(Math.min(PATIENCE_MS, pipeline.budget.left)) ?? [],

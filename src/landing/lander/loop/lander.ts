@@ -18,7 +18,14 @@ import { describeMove } from "./base-moved.ts";
 import { decide } from "./decide.ts";
 import { startAhead } from "./head-start.ts";
 import { leave } from "./leave.ts";
-import { anything, hasLoneVerdict, isDone, publishesPass, releaseAndRead, startsRun } from "./lone-ticket.ts";
+import {
+  anything,
+  hasLoneVerdict,
+  isDone,
+  publishesPass,
+  releaseAndRead,
+  startsRun,
+} from "./lone-ticket.ts";
 import { observe, seenTrain } from "./observe.ts";
 import { createPatience, isUnattended } from "./patience.ts";
 import { perform } from "./perform.ts";

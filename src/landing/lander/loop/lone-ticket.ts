@@ -13,24 +13,25 @@ export const startsRun = (action: Action): boolean => action.do === "start" || a
  * It may only miss a ticket of the last few seconds, which then comes second.
  */
 export const publishesPass = (action: Action): boolean =>
-  action.do === "note" ||
+  action.do === "note" || action.do === "take" && action.lazily === true ||
   action.do === "publish" && action.news === null &&
     action.line.every(({ state }) => state === "passed");
 
-function holdsLoneTicket({ queue, seat, host, options }: Session, snapshot: Snapshot): boolean {
-  return queue.chains.isRemote() && seat.held() !== null && host === null &&
-    snapshot.unacked === 1 && snapshot.next === options.until;
+function hasLoneTicket({ queue, host, options }: Session, snapshot: Snapshot): boolean {
+  return queue.chains.isRemote() && host === null && snapshot.unacked === 1 &&
+    snapshot.next === options.until;
 }
 
-/** Whether the holder has woken because its run has ended. It has read `snapshot` within one sleep. */
+/** Whether the waiter has woken because its run has ended. It has read `snapshot` within one sleep. */
 export const hasLoneVerdict = (session: Session, snapshot: Snapshot): boolean =>
-  holdsLoneTicket(session, snapshot) && session.tools?.local.hasChanged() === true;
+  hasLoneTicket(session, snapshot) && session.tools?.local.hasChanged() === true;
 
 /** Whether the holder has landed the only ticket of `snapshot`. */
-export const isDone = (session: Session, snapshot: Snapshot | null): boolean =>
-  snapshot !== null && holdsLoneTicket(session, snapshot) &&
-  session.seat.held()!.control().confirmed === snapshot.next &&
-  session.seat.held()!.control().tip !== snapshot.tip;
+export function isDone(session: Session, snapshot: Snapshot | null): boolean {
+  const control = session.seat.held()?.control();
+  return snapshot !== null && hasLoneTicket(session, snapshot) &&
+    control?.confirmed === snapshot.next && control.tip !== snapshot.tip;
+}
 
 /** The release needs a push of its own, which confirms the landing (branch-state.ts). The last read goes beside it. */
 export async function releaseAndRead(

@@ -132,9 +132,10 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
       const moved = lanes.flatMap((head, lane) =>
         head === null || known[lane]?.head === head ? [] : [{ head, lane }]
       );
-      if (moved.length > 0) {
-        const contents = await commits(moved.map(({ head }) => head), signal);
-        for (const { head, lane } of moved) await load(lane, head, contents.get(head));
+      const unread = moved.map(({ head }) => head).filter((head) => !queue.chains.lane(head));
+      const contents = unread.length > 0 ? await commits(unread, signal) : undefined;
+      for (const { head, lane } of moved) {
+        await load(lane, head, contents?.get(head) ?? queue.chains.lane(head));
       }
       return lanes.flatMap((head, lane) => head === null ? [] : known[lane]!.runs)
         .filter(({ subject }) => subject.last >= next);

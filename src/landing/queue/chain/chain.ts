@@ -40,12 +40,18 @@ export interface ChainReader {
     signal?: AbortSignal,
     generations?: number,
   ): Promise<(Entry<C> | null)[]>;
-  /** Reads the heads of several chains in one round trip, which also brings the result `early` into the cache. */
+  /**
+   * Reads the heads of several chains in one round trip, which also brings the result `early` into the cache.
+   * @param lanes if a request is needed, it asks for those of these commits that it has not brought before
+   */
   readHeads(
     heads: Partial<Record<ChainName, Oid | null>>,
     signal?: AbortSignal,
     early?: Oid,
+    lanes?: readonly Oid[],
   ): Promise<Heads>;
+  /** The content of a lane's head that came with the chains' heads. */
+  lane(oid: Oid): Uint8Array | undefined;
   /** The previous entry, or null at the start. A cache miss fetches at least `generations` entries. */
   before<C extends ChainName>(
     chain: C,
@@ -100,6 +106,27 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
   /** How far the walk that last reached each entry had come. */
   const walks = new WeakMap<object, Walk>();
   let hasWrongList = false;
+  let laneHeads = new Map<Oid, Uint8Array | undefined>();
+
+  /** A lane is advisory, so a bad one must not keep the chains from being read. */
+  async function requestWithLanes(
+    oids: readonly Oid[],
+    generations: number,
+    signal: AbortSignal | undefined,
+  ): Promise<ReadonlyMap<Oid, Uint8Array>> {
+    const lanes = [...laneHeads].flatMap(([oid, content]) => content ? [] : [oid]);
+    try {
+      const contents = await request([...oids, ...lanes], generations, signal);
+      for (const oid of lanes.filter((one) => contents.has(one))) {
+        laneHeads.set(oid, new Uint8Array(contents.get(oid)!));
+      }
+      return contents;
+    } catch (error) {
+      if (lanes.length === 0 || signal?.aborted) throw error;
+      if (!isAgentqError(error) || error.retryable || error.details?.status) throw error;
+      return await request(oids, generations, signal);
+    }
+  }
 
   /**
    * Loads uncached entries in one round trip, and prefetches `generations` where the origin supports it. An
@@ -110,6 +137,7 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
     wanted: readonly Wanted[],
     signal?: AbortSignal,
     generations = 1,
+    ask = request,
   ): Promise<boolean> {
     // The content is copied, because it may be a view of a whole pack.
     const store = async ({ chain, oid }: Wanted, found: Uint8Array) => {
@@ -130,7 +158,7 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
     const objects = origin.objects();
     const contents = objects
       ? contentsIn(objects, missing)
-      : await request(missing.map(({ oid }) => oid), generations, signal);
+      : await ask(missing.map(({ oid }) => oid), generations, signal);
     for (const one of missing) {
       const found = contents.get(one.oid);
       if (!found) throw corruptChain(one.chain, one.oid, "is missing in the origin");
@@ -172,14 +200,16 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
       await load(oids.map((oid) => ({ chain, oid })), signal, generations);
       return oids.map((oid) => entryAt(chain, oid));
     },
-    async readHeads(heads, signal, early) {
+    lane: (oid) => laneHeads.get(oid),
+    async readHeads(heads, signal, early, lanes = []) {
+      laneHeads = new Map(lanes.map((oid) => [oid, laneHeads.get(oid)]));
       const given = Object.entries(heads).flatMap(([chain, oid]): Wanted[] =>
         oid ? [{ chain: chain as ChainName, oid }] : []
       );
       if (early) given.push({ chain: "done", oid: early });
       cache.trim(RETAINED_BYTES);
       // Each head will be checked against its parent.
-      await load(given, signal, 2);
+      await load(given, signal, 2, requestWithLanes);
       return {
         queue: heads.queue ? entryAt("queue", heads.queue) : null,
         done: heads.done ? entryAt("done", heads.done) : null,

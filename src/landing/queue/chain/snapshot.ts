@@ -5,12 +5,13 @@
 import { spell } from "../../../advice/spell.ts";
 import type { Flags } from "../../../advice/command.ts";
 import { AgentqError } from "../../../errors.ts";
-import type { ObjectFormat, Oid, Origin } from "../../../git/types.ts";
+import type { ObjectFormat, Oid, Origin, RefSnapshot } from "../../../git/types.ts";
 import { isZeroOid, SHA1 } from "../../../git/objects/object-format.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import {
   type ChainReader,
   createChainReader,
+  type Heads,
   type LockEntry,
   numberOf,
   type ResultEntry,
@@ -97,6 +98,8 @@ export async function openQueue(
     remote?: string;
     /** A cache of entries that need not be read from the origin. */
     kept?: EntryCache;
+    /** Receives the branch's tip as soon as it is listed, so that it can be fetched beside the chains' heads. */
+    onTip?: ((tip: Oid) => void) | undefined;
     signal?: AbortSignal;
   },
 ): Promise<{ queue: Queue; snapshot: Snapshot }> {
@@ -105,7 +108,14 @@ export async function openQueue(
   let branch = options.branch ?? options.guess ?? "main";
   for (let attempt = 0;; attempt++) {
     const names = queueNames(namespace, branch);
-    const advertised = await origin.refs(names.prefixes, signal);
+    let reading: Promise<unknown> | undefined;
+    // `interpret` reads the same heads again, and reports any error.
+    const onListed = ({ refs }: RefSnapshot): void => {
+      if (refs.has(names.branch)) options.onTip?.(refs.get(names.branch)!);
+      reading = readHeads({ names, chains }, refs, signal).catch(() => {});
+    };
+    const advertised = await origin.refs(names.prefixes, signal, onListed);
+    await reading;
     const defaultBranch = defaultBranchIn(advertised);
     const usual = defaultBranch.branch;
     if (options.branch === null && usual !== branch && attempt < 3) {
@@ -181,6 +191,31 @@ async function interpretOrReread(
   return answer;
 }
 
+async function readHeads(
+  { names, chains }: Pick<Queue, "names" | "chains">,
+  refs: ReadonlyMap<string, Oid>,
+  signal?: AbortSignal,
+): Promise<Heads> {
+  const [queue, done, lock] = [names.queue, names.done, names.lock].map((ref) => refs.get(ref));
+  const lanes = names.lanes.flatMap((ref) => refs.get(ref) ?? []).filter((oid) => !isZeroOid(oid));
+  const heads = await chains.readHeads(
+    { queue, done, lock },
+    signal,
+    refs.get(earlyRef(names)),
+    lanes,
+  );
+  // Reject a head that does not continue its chain. The cache makes this a one-time read.
+  const checkDone = () => heads.done && chains.before("done", heads.done, signal);
+  try {
+    await Promise.all([heads.queue && chains.before("queue", heads.queue, signal), checkDone()]);
+  } catch (error) {
+    if (!isBehindGap(error)) throw error;
+    // Both checks shared the failed request.
+    await checkDone();
+  }
+  return heads;
+}
+
 async function interpret(
   queue: Queue,
   refs: ReadonlyMap<string, Oid>,
@@ -193,17 +228,7 @@ async function interpret(
   const doneHead = refs.get(names.done) ?? null;
   const lockHead = refs.get(names.lock) ?? null;
   const earlyHead = refs.get(earlyRef(names));
-  const named = { queue: queueHead, done: doneHead, lock: lockHead };
-  const heads = await chains.readHeads(named, signal, earlyHead);
-  // Reject a head that does not continue its chain. The cache makes this a one-time read.
-  const checkDone = () => heads.done && chains.before("done", heads.done, signal);
-  try {
-    await Promise.all([heads.queue && chains.before("queue", heads.queue, signal), checkDone()]);
-  } catch (error) {
-    if (!isBehindGap(error)) throw error;
-    // Both checks shared the failed request.
-    await checkDone();
-  }
+  const heads = await readHeads(queue, refs, signal);
   const unacked = numberOf(heads.queue) - numberOf(heads.done);
   if (unacked < 0) {
     const error = corruptChain(

@@ -1,6 +1,7 @@
 /** A fleet of simulated machines around one origin in memory, driven by the real protocol code. */
 import { createChainReader } from "../../../../src/landing/queue/chain/chain.ts";
 import { openQueue } from "../../../../src/landing/queue/chain/snapshot.ts";
+import { beginHeadStart } from "../../../../src/landing/lander/loop/head-start.ts";
 import { landQueue } from "../../../../src/landing/lander/loop/land-queue.ts";
 import { waitForTicket } from "../../../../src/landing/lander/loop/wait-for-ticket.ts";
 import { enqueue } from "../../../../src/landing/clone/enqueue/enqueue.ts";
@@ -72,15 +73,21 @@ export function createFleet(seed, settings, files = ["base"], ttl = TTL) {
         onStart: (run) => started.push(run),
         ...options,
       }),
-    /** Queues a commit that adds `file` to `parent`, and returns its ticket's number. */
+    /** Queues a commit that adds `file` to `parent`, and returns its ticket's number. With the options of a `lander`, it has a head start. */
     async submit(
       who,
       file,
-      { submitter = who, verifyCmd = null, parent = base, reservation, urgent, opened, after } = {},
+      { submitter = who, verifyCmd = null, parent = base, urgent, opened, after, ...more } = {},
     ) {
       const { queue, snapshot } = opened ?? await open(who);
       const candidate = objects.commit([parent], [...objects.files(parent), file], `${file}\n`);
       const draft = { candidate, submitter, verifyCmd, verifyTimeout: 60, submission: file };
+      const { reservation, lander } = more;
+      let headStart;
+      const besidePush = lander && ((before, entries) => {
+        headStart = beginHeadStart(queue, before, entries, lander);
+        return async (isQueued) => void (isQueued || await headStart.discard());
+      });
       const entry = await enqueue(queue, snapshot, {
         ...draft,
         submittedAt: world.clock(who).wall(),
@@ -92,7 +99,9 @@ export function createFleet(seed, settings, files = ["base"], ttl = TTL) {
         clock: world.clock(who),
         objects: objects.reader,
         reservation,
+        besidePush,
       });
+      await headStart?.finish(3000);
       return entry.message.ticket;
     },
     async wait(who, machine, ticket, { timeout = 1e12, process = {}, ...more } = {}) {

@@ -41,6 +41,18 @@ test("the invariants hold while weave lands too", async () => {
   assert.ok(landers.has("weave") && landers.size > 1);
 });
 
+test("the invariants hold while runs start beside their tickets' pushes", async () => {
+  const fates = new Set();
+  for (let i = 0; i < size(12, 1000); i++) {
+    const { chain, started } = await simulate(FIRST + 39_000 + i, { hasHeadStarts: true });
+    const queued = (await chain("queue")).map(({ oid }) => oid);
+    for (const { headStart } of started.filter((run) => run.headStart)) {
+      fates.add(queued.includes(headStart.ticket) ? "queued" : "lost");
+    }
+  }
+  assert.deepEqual([...fates].sort(), ["lost", "queued"]);
+});
+
 const MUTATIONS = {
   "the lease on the lock": [
     "lease/control.ts",
