@@ -15,22 +15,35 @@ export interface GivenSubject {
   readonly subject: string;
 }
 
-const pathIn = ({ gitDir }: Repository): string => join(gitDir, "agentq-subject");
+/** A `summary` was given for work that was committed already, under another message. */
+type Kind = "subject" | "summary";
+
+const pathIn = ({ gitDir }: Repository, kind: Kind): string => join(gitDir, `agentq-${kind}`);
 
 /** Oldest first. */
-export function givenSubjects(repository: Repository): GivenSubject[] {
-  const text = attempt(() => fs.readFileSync(pathIn(repository), "utf8")) ?? "";
+export function givenSubjects(repository: Repository, kind: Kind = "subject"): GivenSubject[] {
+  const text = attempt(() => fs.readFileSync(pathIn(repository, kind), "utf8")) ?? "";
   const lines = text.matchAll(/^(\w+) (.*)/gm);
   return [...lines].map(([, commit, subject]) => ({ commit: commit!, subject: subject! }));
 }
 
-export function noteGivenSubject(repository: Repository, commit: Oid, subject: string): void {
-  if (wasGivenSubject(repository, commit, subject)) return;
-  const lines = [...givenSubjects(repository), { commit, subject }].slice(-MAX_REMEMBERED)
+export function noteGivenSubject(
+  repository: Repository,
+  commit: Oid,
+  subject: string,
+  kind: Kind = "subject",
+): void {
+  if (wasGivenSubject(repository, commit, subject, kind)) return;
+  const lines = [...givenSubjects(repository, kind), { commit, subject }].slice(-MAX_REMEMBERED)
     .map((one) => `${one.commit} ${one.subject}`);
   // After a failure, a later submit acts like one without -m.
-  attempt(() => fs.writeFileSync(pathIn(repository), lines.join("\n")));
+  attempt(() => fs.writeFileSync(pathIn(repository, kind), lines.join("\n")));
 }
 
-export const wasGivenSubject = (repository: Repository, commit: Oid, subject: string): boolean =>
-  givenSubjects(repository).some((one) => one.commit === commit && one.subject === subject);
+export const wasGivenSubject = (
+  repository: Repository,
+  commit: Oid,
+  subject: string,
+  kind: Kind = "subject",
+): boolean =>
+  givenSubjects(repository, kind).some((one) => one.commit === commit && one.subject === subject);
