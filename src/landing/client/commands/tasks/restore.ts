@@ -47,16 +47,12 @@ export async function planRestore(
   const below = successorOf(tasks, task);
   const waitsFor = below && isOutdated(tasks, below.parent, below.base) ? below : null;
   const restacking = { clone: repository, tasks, tip, signal: context.signal };
+  // A repair brings the branch in, so the other side of a conflict may be anybody's lines.
+  const label = below ? `${branch} with ${labelOf(below)}` : branch;
   const carried = waitsFor === null && (mustReplay || isOutdated(tasks, task, base))
     ? await lazily(
       context,
-      () =>
-        carry(
-          restacking,
-          { base, head, files },
-          below?.head ?? tip,
-          below ? labelOf(below) : branch,
-        ),
+      () => carry(restacking, { base, head, files }, below?.head ?? tip, label),
     )
     : { head, files: files ?? summaryOf(repository.objects, head).tree };
   return { position, tip, carried, waitsFor };

@@ -111,9 +111,12 @@ export async function offerResolution(
     });
     if (left.left) {
       if (await conclude(repository, tip, left.isResolved === true)) return true;
+      // A result that has a command says what to do, and a second command would compete with it.
+      const step = document.command === undefined
+        ? `To abandon it, run ${spell("sync", { abort: true })}.`
+        : "The conflicts are marked in your files.";
       progress.line(
-        `the merge with ${label} is left in progress in ${repository.workTree}. ` +
-          `To abandon it, run ${spell("sync", { abort: true })}.`,
+        `the merge with ${label} is left in progress in ${repository.workTree}. ${step}`,
       );
     } else if (left.reason === "clean" && tip === document.tip) {
       const flags = left.drops.length === 0
