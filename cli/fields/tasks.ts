@@ -54,6 +54,7 @@ export const TASK: Descriptions = {
   task: "The name of the task in this clone, such as `t3`.",
   number: "The number of the task, which is the same in every clone.",
   refusal: "Why the last ticket did not land, unless this worktree has seen that.",
+  failedOutput: "The output of the withdrawn ticket's unconfirmed failure.",
   title: "The task's title.",
   branch: "The branch that the work is for.",
   head: "The worktree's HEAD after the command.",

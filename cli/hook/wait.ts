@@ -9,6 +9,7 @@ import { systemClock } from "../../src/platform/clock.ts";
 import { expectMuchWork } from "../../src/platform/jit.ts";
 import type { Run } from "../client-command.ts";
 import { toAgentqError } from "../output/errors.ts";
+import { unconfirmedLines } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
 import { tellModel, warnUser } from "./answer.ts";
 import type { HookEvent } from "./event.ts";
@@ -42,7 +43,7 @@ export async function holdStop(run: Run, event: HookEvent, seconds: number): Pro
   if (complaints && fs.existsSync(complaints)) fs.rmSync(complaints);
 }
 
-/** `wait` may return early with a warning, so it is repeated until the time is up. */
+/** `wait` may return early with a warning. It is repeated until the time is up, unless it offers to repair a failure. */
 async function waitUntilNeeded(
   { client, context, options }: Run,
   seconds: number,
@@ -54,9 +55,11 @@ async function waitUntilNeeded(
     const waitTimeout = Math.max(1, Math.ceil((deadline - systemClock.monotonic()) / 1000));
     const document = await client.wait({ ...landerOptions, waitTimeout });
     const need = needOf(document);
-    if (need === "nothing" || need === "agent" || systemClock.monotonic() >= deadline) {
-      return document;
-    }
+    const isFailing = document.results.some(({ unconfirmedFailure: failure }) =>
+      failure && failure.first === failure.last
+    );
+    if (need === "nothing" || need === "agent" || isFailing) return document;
+    if (systemClock.monotonic() >= deadline) return document;
     await systemClock.sleep(1000, context.signal);
   }
 }
@@ -97,6 +100,9 @@ function describe(document: WaitDocument): string {
       !result.decision && !result.undone && result.command && `Next, run ${result.command}`,
       result.giveUp && `To give it up instead, run ${result.giveUp}`,
     ]),
+    ...document.results.flatMap(({ unconfirmedFailure }) =>
+      unconfirmedFailure ? unconfirmedLines(unconfirmedFailure) : []
+    ),
     document.hint,
   ].filter(Boolean).join("\n");
 }

@@ -53,11 +53,13 @@ function headline({ outcome, task, number, title, branch, head, abandoned }: Tas
 }
 
 export function describeMove(document: TaskDocument): string {
-  const { conflicts, hint, drafts, draft, refusal } = document;
+  const { conflicts, hint, drafts, draft, refusal, failedOutput } = document;
+  const failure = failedOutput?.split("\n").map((line) => `  ${line}`);
   return [
     ...escaped([
       headline(document) + (conflicts.length > 0 ? ", with conflicts:" : ""),
       ...fold(conflicts.map((one) => `  ${describeConflict(one)}`), MAX_CONFLICTS),
+      ...failure ? ["A check had failed, but that was not confirmed:", ...failure] : [],
     ]),
     ...refusal ? [describeResult(refusal, { room: MIN_REFUSAL_LINES }).trimEnd()] : [],
     ...escaped([...hint?.split("\n") ?? [], ...draftLines(drafts, draft)]),

@@ -1,7 +1,7 @@
 /** The next step of `wait`, for each situation. Stories in tests/e2e/ perform each kind of step. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isFailureDue } from "../../../src/landing/client/commands/tasks/watch.ts";
+import { isFailureDue } from "../../../src/landing/client/commands/tasks/repair-offer.ts";
 import { REASONS } from "../../../src/landing/queue/chain/reasons.ts";
 import { stepIn } from "./wait-situations.ts";
 
@@ -262,6 +262,7 @@ for (const [name, [situation, step]] of Object.entries(TABLE)) {
 const DOUBTS = {
   "it is new": [{}, false],
   "its run began half a minute ago": [{ ageMs: 30_000 }, true],
+  "it has failed alone on the tip": [{ isOnTip: true }, true],
   "it is narrowed": [{ isNarrowed: true }, true],
   "the run has only this agent's tickets": [{ first: 1, ageMs: 30_000 }, true],
   "the run has a colleague's ticket too": [{ first: 0, ageMs: 30_000 }, false],

@@ -26,6 +26,9 @@ export function describeUnconfirmed(failure: UnconfirmedFailure): string {
   return `unconfirmed failure of ${labelOf(failure)} on ${machine} (${doubt})`;
 }
 
+export const offerIfCause = (task: string, reopen: string): string =>
+  `If ${task} caused that failure, you can repair it now: ${reopen}`;
+
 export interface ChangedFile {
   readonly path: string;
   readonly how: "added" | "changed" | "removed";

@@ -1,5 +1,6 @@
 /** `wait`: waits for one ticket, landing meanwhile. */
 import type * as z from "zod/mini";
+import { DEFAULTS } from "../../../advice/command.ts";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
@@ -21,7 +22,7 @@ import { deliverOutbox } from "../submission/deliver/saved.ts";
 import { type LandingSession, outboxOrNull, placeOfQueue } from "../call/session.ts";
 import { inQueueOfTicket } from "../call/queue-for.ts";
 import { followTicket } from "../submission/run.ts";
-import type { PipelineOptions } from "../submission/types.ts";
+import type { Pipeline, PipelineOptions } from "../submission/types.ts";
 import { hasLostBranch, lostBranchError } from "../../clone/tasks/renamed.ts";
 import { isOpen } from "../../clone/tasks/task.ts";
 import { listTasks } from "../call/tasks.ts";
@@ -103,11 +104,14 @@ async function waitFor(
   const queued = { session: { ...session, snapshot }, ticket, outbox: submissions, records };
   // A bare `wait` goes by the records, because agents undo their own work.
   const examinesTip = !options.offersReopen;
-  return await followTicket(
-    pipeline,
-    { ...queued, examinesTip },
-    landerOptionsOf(context, options, session),
-  );
+  const follow = (given: Pipeline): Promise<ResultDocument> =>
+    followTicket(given, { ...queued, examinesTip }, landerOptionsOf(context, options, session));
+  // A caller that sets no timeout, or waits for a job's key, may not be ready for a call that ends early.
+  const mayEndEarly = !options.offersReopen && !options.openQueue &&
+    options.waitTimeout !== DEFAULTS.waitTimeout;
+  if (!mayEndEarly) return await follow(pipeline);
+  const { withForewarning } = await import("./tasks/forewarn.ts");
+  return await withForewarning(pipeline, { queue, ticket }, follow);
 }
 
 /**

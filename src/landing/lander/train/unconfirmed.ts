@@ -1,8 +1,10 @@
 /** The failure of a ticket that has no result yet. Confirming it takes further runs, and an agent can use that time. */
+import type { Oid } from "../../../git/types.ts";
 import { numberOf } from "../../queue/chain/chain.ts";
 import type { UnconfirmedFailure } from "../../checks/runs/failure-notice.ts";
 import { shortenFailure } from "../../checks/runs/excerpt.ts";
 import { withoutLeftovers } from "../../checks/runs/leftovers.ts";
+import type { Car } from "./cars.ts";
 import { covers, type Fact, hasFailed } from "./facts.ts";
 import { findingsAt, isOpen, type Train, waitingCars } from "./train.ts";
 import { tasksOfTickets } from "../../queue/chain/task-names.ts";
@@ -19,6 +21,11 @@ export interface Suspicion {
   readonly isNarrowed?: boolean;
   /** The tasks of those tickets. */
   readonly tasks?: number[];
+}
+
+export interface LoneFailure {
+  readonly car: Car;
+  readonly run: Fact;
 }
 
 /** Null if no run of the ticket has failed, or if a ticket ahead or an unfit machine explains the failure. */
@@ -59,6 +66,19 @@ function failureOf(train: Train, ticket: number): Suspicion | null {
   return { run, first: unverified[0]!, isRepeated: last?.isRepeated };
 }
 
+/** The ticket that has failed a check on the tip with no other ticket in the run, and awaits its confirmation. */
+export function loneFailureOf(train: Train, tip: Oid | null): LoneFailure | null {
+  const car = train.places.find(isOpen)?.car;
+  if (car === undefined || car.base !== tip) return null;
+  const run = failureOf(train, car.number)?.run;
+  if (run?.subject.last !== car.number) return null;
+  // A busy port or a failed install is seldom the ticket's fault.
+  return run.verdict?.hasPortError || run.verdict?.isSetupFailure ? null : { car, run };
+}
+
+export const excerptOf = (report: string): string =>
+  shortenFailure(withoutLeftovers(report), REPORT_LIMIT);
+
 export function unconfirmedFailure(
   { run, first, tasks, isNarrowed }: Suspicion,
   report: string,
@@ -69,7 +89,7 @@ export function unconfirmedFailure(
     last,
     ...(tasks && { tasks }),
     machine,
-    report: shortenFailure(withoutLeftovers(report), REPORT_LIMIT),
+    report: excerptOf(report),
     ...(isNarrowed && { isNarrowed }),
   };
 }

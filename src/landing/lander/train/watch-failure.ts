@@ -1,4 +1,5 @@
 /** Follows the unconfirmed failure of the ticket that a call waits for. */
+import { spell } from "../../../advice/spell.ts";
 import { isAgentqError } from "../../../errors.ts";
 import { firstMark } from "../../checks/runs/excerpt.ts";
 import { firstFailure } from "../../checks/runs/failure-names.ts";
@@ -7,6 +8,7 @@ import {
   describeMeanwhile,
   describeUnconfirmed,
   isStrongClue,
+  offerIfCause,
   type OtherChange,
   type UnconfirmedFailure,
 } from "../../checks/runs/failure-notice.ts";
@@ -14,13 +16,16 @@ import type { Board } from "./board.ts";
 import type { Branch } from "./broken/since-last-pass.ts";
 import { changedMeanwhile } from "./collisions/meanwhile.ts";
 import { SEARCH_MS } from "./collisions/name-search.ts";
-import { hasFailed } from "./facts.ts";
+import { type Fact, hasFailed } from "./facts.ts";
+import { timeInCheck } from "./outlived.ts";
 import { isControl, isProbe } from "./run-kind.ts";
 import { carsOf, suspectsIn, type Train } from "./train.ts";
-import { type Suspicion, suspicionOf, unconfirmedFailure } from "./unconfirmed.ts";
+import { loneFailureOf, type Suspicion, suspicionOf, unconfirmedFailure } from "./unconfirmed.ts";
 
 /** A failure that is settled sooner than this needs no notice before its result. */
 const NOTICE_AFTER_MS = 10_000;
+/** If a check took this long to fail, its retry and the control take long enough to begin a repair meanwhile. */
+const SLOW_CHECK_MS = 2000;
 /** How often a search for names that ran out of time is repeated. */
 const MAX_REPEATS = 3;
 
@@ -29,6 +34,8 @@ export interface Doubt extends Pick<UnconfirmedFailure, "first" | "last"> {
   readonly ageMs: number;
   /** See `Suspicion`. The agent should hear of it at once. */
   readonly isNarrowed?: boolean | undefined;
+  /** The ticket has failed alone on the tip, and its result is not imminent. The agent should hear of that too. */
+  readonly isOnTip?: boolean;
   readonly involved?: {
     /** A repair has to wait until a task ahead has landed. */
     readonly awaitsOther: boolean;
@@ -100,6 +107,7 @@ export function watchFailure(
 
   let involved: NonNullable<Doubt["involved"]> = { awaitsOther: false };
   let usesRemoved = false;
+  let isOnTip = false;
   let suspects: number[] = [];
   let isOneMachineEnough = true;
   return {
@@ -120,13 +128,17 @@ export function watchFailure(
       usesRemoved = changes.some((file) =>
         [file, ...file.names ?? []].some(({ how }) => how === "removed")
       );
+      const lone = branch && loneFailureOf(train, branch.snapshot.tip);
+      isOnTip = lone?.car.number === ticket && (onNotice === null || isSlow(lone.run, board));
       if (onNotice === null || !isAlone || hasNotified) return;
-      if (board.age(suspicion.run.at) < NOTICE_AFTER_MS) return;
+      if (!isOnTip && board.age(suspicion.run.at) < NOTICE_AFTER_MS) return;
       hasNotified = true;
       const failure = await read(suspicion, board);
       const line = firstFailure(failure.report) ?? firstMark(failure.report);
       onNotice([describeUnconfirmed(failure), line].filter(Boolean).join(": "));
       if (changes.length > 0) onNotice(describeMeanwhile(changes).join(" "));
+      const [task] = isOnTip ? failure.tasks ?? [] : [];
+      if (task !== undefined) onNotice(offerIfCause(`task ${task}`, spell("reopen", task)));
     },
     doubt() {
       if (seen === null) return undefined;
@@ -135,17 +147,21 @@ export function watchFailure(
         (suspicion.isNarrowed === true || hasFailedTwice(train, ticket));
       // The one machine may be sick, unless its log names something that another task has removed.
       const isCredible = suspicion.isRepeated || isOneMachineEnough || usesRemoved;
-      if (!isCredible && !isLastChance) return undefined;
+      if (!isCredible && !isLastChance && !isOnTip) return undefined;
       const { first, last } = unconfirmedFailure(suspicion, "");
       const ageMs = isLastChance ? Infinity : board.age(suspicion.run.startedAt);
       const isNarrowed = suspicion.isNarrowed &&
         (ageMs >= NOTICE_AFTER_MS || isProbe(suspicion.run));
-      return { first, last, ageMs, isNarrowed, involved };
+      return { first, last, ageMs, isNarrowed, isOnTip, involved };
     },
     current: async () => seen ? await read(seen.suspicion, seen.board) : undefined,
     meanwhile,
   };
 }
+
+const isSlow = (run: Fact, board: Board): boolean =>
+  timeInCheck(run, run.verdict!.failed!.check) >= SLOW_CHECK_MS ||
+  board.age(run.at) >= NOTICE_AFTER_MS;
 
 const hasFailedTwice = ({ facts }: Train, ticket: number): boolean =>
   facts.filter((run) => hasFailed(run) && !isControl(run) && run.subject.last === ticket).length >

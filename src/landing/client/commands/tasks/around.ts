@@ -16,8 +16,10 @@ import { withWarnings } from "../../../reports/documents/documents.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { fieldsFor } from "../../../clone/tasks/naming.ts";
 import {
+  alertOf,
   awaitsApproval,
   hasUnseenRefusal,
+  hasUntoldAlert,
   isOpen,
   lastTicket,
   type Task,
@@ -56,6 +58,11 @@ export async function aroundSubmit(
     await (await import("./carry.ts")).assertFixIsHere(context);
   }
 
+  // A background submit ends with an offer, which has the failure's output too.
+  if (!options.background && ownTasks(context).some(hasUntoldAlert)) {
+    await (await import("./alerts.ts")).warnOfFailures(context);
+  }
+
   let reminders: string[] = [];
   let isReceived = false;
   let pending: PendingTicket | undefined;
@@ -72,7 +79,8 @@ export async function aroundSubmit(
     if (document.ticket !== null) await refreshWaiting(context, document.task, isFresh);
     reminders = unseenRefusals(context, document.task, advisesWait);
     for (const reminder of reminders) progress.warn(reminder);
-    if (left && (reminders.length > 0 || left.queued.ticket > left.queued.session.snapshot.next)) {
+    const hasNews = reminders.length > 0 || ownTasks(context).some(alertOf);
+    if (left && (hasNews || left.queued.ticket > left.queued.session.snapshot.next)) {
       const { offerAfterSubmit } = await import("./submit-offer.ts");
       offer = await offerAfterSubmit(context, left, systemClock.monotonic() - began);
     }

@@ -1,5 +1,5 @@
 /**
- * What `agentq hook` tells an agent about its worktree's refusals, once each. A notice holds no report, because agent
+ * What `agentq hook` tells an agent about its worktree's refusals and alerts, once each. A notice holds no report, because agent
  * programs give its text the authority of an instruction. So a refusal that was `told` is not yet `seen`.
  */
 import fs from "node:fs";
@@ -9,7 +9,10 @@ import { duePath, isDue, setDue } from "../../../clone/tasks/due.ts";
 import { noteShown } from "../../../clone/tasks/events.ts";
 import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
 import {
+  alertOf,
   hasFailedCheck,
+  hasUntoldAlert,
+  hasUntoldNews,
   hasUntoldRefusal,
   isUndecided,
   lastTicket,
@@ -28,6 +31,7 @@ import {
 import type { Call } from "../../call/options.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { watchedTickets } from "../../submission/background/registry.ts";
+import { describeAlert } from "./alerts.ts";
 import { ANY_BRANCH, ownTasks } from "./find.ts";
 import { refreshQueuesOf, reminderOf } from "./reminders.ts";
 
@@ -63,7 +67,7 @@ export async function tellNews(
       // A writer changes the record first, and this file second. In the opposite order, no change can be missed.
       fs.rmSync(duePath(gitDir), { force: true });
       const tasks = ownTasks(context);
-      if (tasks.some(hasUntoldRefusal)) setDue(gitDir, hasTold ? "now" : "later");
+      if (tasks.some(hasUntoldNews)) setDue(gitDir, hasTold ? "now" : "later");
       else if (tasks.some(isUndecided)) setDue(gitDir, "later");
     }
   } finally {
@@ -102,13 +106,21 @@ async function tell(context: Call<unknown>, say: (text: string) => void): Promis
   const reminder = reminderOf(context);
   const isStopped = (task: Task): boolean => ["refused", "reopened"].includes(taskState(task));
   // The notice about a task covers those that it blocks.
+  const isCovered = (task: Task): boolean => tasksBelow(tasks, task).some(isStopped);
+  const hasAlert = (task: Task): boolean =>
+    [task, ...tasksBelow(tasks, task)].some((one) => alertOf(one) === "stuck");
   const news = untold.filter((task) =>
-    taskState(task) !== "blocked" || !tasksBelow(tasks, task).some(isStopped)
+    taskState(task) !== "blocked" || !isCovered(task) && !hasAlert(task)
   );
+  const alerted = tasks.filter(hasUntoldAlert).slice(0, MAX_NAMED);
   const lines = reminder?.needAgent.length === 0 && news.length > 0
     ? [reminder.text]
     : news.slice(0, MAX_NAMED).map((task) => noticeOf(task, tasks));
+  lines.push(...alerted.filter((task) => !isCovered(task)).map(describeAlert));
   if (lines.length > 0) say(lines.map((line) => `agentq: ${line}`).join("\n"));
+  for (const task of alerted) {
+    await noteShown(tasksOf(context), task, { of: "alert", alert: alertOf(task)! });
+  }
   const postponed = news.slice(MAX_NAMED);
   for (const task of untold.filter((one) => !postponed.includes(one))) {
     await noteShown(tasksOf(context), task, { of: "hook" });

@@ -29,6 +29,7 @@ const taskDocument = z.object({
   task: z.nullable(z.string()),
   number: z.optional(count),
   refusal: z.optional(resultDocument),
+  failedOutput: z.optional(z.string()),
   title: z.nullable(z.string()),
   branch: z.string(),
   head: nullableOid,

@@ -13,6 +13,7 @@ import { overtakingOf, vetoOf } from "../../../submission/sharing/objections.ts"
 import { adviceOnUnsent, describeDelay } from "../delayed.ts";
 import { nextSubmit } from "../document.ts";
 import { ANY_BRANCH } from "../find.ts";
+import { reopenCommand, repairIfCause } from "../repair-offer.ts";
 import type { Options } from "../wait.ts";
 import type { Advice, Ending, Item, Need } from "./view.ts";
 
@@ -20,8 +21,6 @@ const advise = (text: string, command: string): Advice => ({
   hint: `${text}, run ${command}`,
   command,
 });
-
-const reopenCommand = (task: Task): string => spell("reopen", ANY_BRANCH, ...wordsFor(task));
 
 /** @param stop ends the error's message */
 export function adviceFrom({ message, hint, details }: AgentqError, stop = ""): Advice {
@@ -100,9 +99,6 @@ export function adviceOnWaiting(
   ].join("\n");
   return { hint, command };
 }
-
-export const repairIfCause = (task: Task): string =>
-  `If ${labelOf(task)} caused that failure, you can repair it now: ${reopenCommand(task)}`;
 
 function describeParked({ task, step }: Item): string[] {
   if (task === null || step.do !== "park") return [];
