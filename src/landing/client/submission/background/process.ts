@@ -162,6 +162,7 @@ async function landAll(
         ...lander,
         timeout: TIME_LIMIT_MS,
         stopsAt,
+        onTrain: refusals.onTrain,
         unattended: true,
         onRefusal: (refusal) => note(refusal?.message ?? null),
       })
