@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { untilWaitersEnd } from "../harness/waiters.ts";
 import { notice } from "../hook/call.ts";
-import { FIX, SUBMIT } from "../shared-tasks/steps.ts";
+import { BROKEN_STACK, FIX, SUBMIT } from "../shared-tasks/steps.ts";
 import { withWorld } from "../submit/world.ts";
 
 test("a new message without a change is no task, but the first message repeats one", () =>
@@ -20,6 +20,13 @@ test("a new message without a change is no task, but the first message repeats o
     assert.deepEqual(titles(), ["One"]);
   }));
 
+test("a repair's submit can be repeated after it has moved the worktree up the stack", () =>
+  withWorld(async ({ ada, titles }) => {
+    await ada(`${BROKEN_STACK}; agentq reopen 0; ${FIX}; ${SUBMIT} -m Mend`);
+    assert.match(await ada("agentq submit -m Mend"), /landed/);
+    assert.deepEqual(titles(), ["One", "Two"]);
+  }));
+
 test("a refusal that leaves its merge in progress offers only reopen", () =>
   withWorld(async ({ ada, ben }) => {
     await ben("save Rival one; git push -q");
@@ -30,7 +37,7 @@ test("a refusal that leaves its merge in progress offers only reopen", () =>
 
 test("a task that no longer applies is the next step, and the worktree stays on its repair", () =>
   withWorld(async ({ ada, ben, titles }) => {
-    await ada(`save One one.c; ${SUBMIT}; save Two two; ${SUBMIT}`);
+    await ada(BROKEN_STACK);
     await ben("save Rival two; agentq submit");
     const text = await ada(`agentq reopen 0; ${FIX}; agentq submit --background`);
     assert.match(text, /"Two" does not apply on main with the repaired task 0/);
