@@ -171,6 +171,7 @@ async function landAll(
         untilNews: (signal) => untilNewTicket(directory, ticket, signal),
         timeout: TIME_LIMIT_MS,
         stopsAt,
+        onTrain: refusals.onTrain,
         unattended: true,
         onRefusal: (refusal) => note(refusal?.message ?? null),
       })
