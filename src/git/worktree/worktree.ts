@@ -45,6 +45,8 @@ import { namesIn } from "../files.ts";
 export interface WorktreeOptions extends CheckoutOptions {
   /** The maximum number of worktrees (default 8). */
   max?: number;
+  /** Names of the pool to try before the others. */
+  preferred?: readonly string[];
   /**
    * A directory in the repository in which each name is also locked. Use it when agentq owns the pool and its location
    * may change between runs, as in containers. Each name then has one git directory, wherever its files are.
@@ -71,6 +73,10 @@ export interface Worktree {
 
 const MAX_WORKTREES = 8;
 const POLL_MS = 1_000;
+
+/** @param index counts from 0 */
+export const nameInPool = (first: string, index: number): string =>
+  index === 0 ? first : `${first}-${index + 1}`;
 
 /**
  * Locks a worktree of `repository` below `directory`, and checks out exactly `commit` in it.
@@ -169,10 +175,8 @@ async function takeOne(
   options: WorktreeOptions,
 ): Promise<{ lock: WorktreeLock; taken: string; gitDir: string }> {
   const clock = options.clock ?? systemClock;
-  const names = Array.from(
-    { length: options.max ?? MAX_WORKTREES },
-    (_, i) => i === 0 ? name : `${name}-${i + 1}`,
-  );
+  const pool = Array.from({ length: options.max ?? MAX_WORKTREES }, (_, i) => nameInPool(name, i));
+  const names = [...new Set([...options.preferred ?? [], ...pool])];
   const home = options.home === undefined ? root : makeDirectory(repository, options.home);
   const places = [...new Set([home, root])];
   const silences = places.map((place) => watchSilence(place, clock, options.silenceMs));
