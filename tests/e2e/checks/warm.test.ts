@@ -136,9 +136,14 @@ scenario("a submit joins a warm-up in the background", async () => {
   const submit = start(agent, ["submit"]);
   await until("the wait", () => /a warm-up that is installing/.test(submit.stderr()));
   assert.doesNotMatch((await run(agent, ["status"])).stdout, /"jobs"/);
+  // The install in the second checkout holds nobody up.
+  fs.rmSync(join(project.shared, "during"));
+  project.during(`until test -e ${project.shared}/second; do sleep 0.05; done`);
   write(project.shared, "go", "");
-  assert.deepEqual([(await submit.done).status, project.installs()], [0, 1]);
+  assert.deepEqual(missesOf(await submit.done), []);
+  write(project.shared, "second", "");
   await until("the log", () => /"installed"/.test(fs.readFileSync(log, "utf8")));
+  assert.equal(project.installs(), 2);
 });
 
 scenario("wait, status and stats speak of an install, also of a failed run", async () => {

@@ -56,7 +56,7 @@ export function sweepPools(place: string, wanted: string): void {
     attempt(() => {
       if (!fs.lstatSync(path).isDirectory()) return;
       const all = isAbandoned();
-      if (!removeCheckouts(path, hasTime, (name) => all || isUnused(path, name))) return;
+      if (!removeCheckouts(path, hasTime, (name) => all || isExpired(path, name))) return;
       // A clone may have begun to use the pool meanwhile.
       if (all && isAbandoned()) removePool(path);
     });
@@ -67,7 +67,7 @@ export function sweepPools(place: string, wanted: string): void {
 export function sweepCheckouts(pools: readonly string[]): void {
   const hasTime = timeLimit();
   for (const pool of pools) {
-    attempt(() => removeCheckouts(pool, hasTime, (name) => isUnused(pool, name)));
+    attempt(() => removeCheckouts(pool, hasTime, (name) => isExpired(pool, name)));
   }
 }
 
@@ -164,6 +164,11 @@ export function removeCheckout(path: string, hasTime?: () => boolean): boolean {
     return false;
   }
 }
+
+/** What `warm` has filled stays for as long as its pool is used, because an image may be older than the limit. */
+const isExpired = (pool: string, name: string): boolean =>
+  isUnused(pool, name) &&
+  (!fs.existsSync(join(pool, `${name}.warmed`)) || idleTime(pool) > UNUSED_MS);
 
 /** A checkout's heartbeat file is touched when it is locked, and while a check runs. */
 const isUnused = (pool: string, name: string, now?: number): boolean =>
