@@ -38,11 +38,12 @@ export interface Restoration {
 export async function planRestore(
   { context, repository, tip: currentTip }: Worktree,
   { position, files, mustReplay }: EarlierWork,
+  fetchBranch: () => ReturnType<typeof fetchTip> = () => fetchTip(context, position.branch),
 ): Promise<Restoration> {
   const { head, base, task, branch } = position;
   const tasks = tasksOf(context).list();
   // Work must come back even if the origin is unreachable, or its branch has been deleted.
-  const fetched = await unlessFailed(context, null, () => fetchTip(context, branch));
+  const fetched = await unlessFailed(context, null, fetchBranch);
   const tip = fetched?.tip ?? lastSeenTip(repository, context.remote, branch) ?? currentTip;
   const below = successorOf(tasks, task);
   const waitsFor = below && isOutdated(tasks, below.parent, below.base) ? below : null;
