@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { requestCancels } from "../../src/landing/queue/lease/operator.ts";
 
 export async function requestCancel(queue, snapshot, ticket, options) {
-  return (await requestCancels(queue, snapshot, [ticket], options)).get(ticket);
+  return (await requestCancels(queue, snapshot, [ticket], options)).outcomes.get(ticket);
 }
 
 /** Returns the ticket's result if it already has one. The host must not be landing it. */

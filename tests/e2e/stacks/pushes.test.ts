@@ -26,8 +26,8 @@ async function pushesOf({ ada, server }, script, status = 0) {
 test("one push cancels the tickets above a repair, and one records their results", () =>
   withWorld(async (world) => {
     await world.ada(`${STACK}; ${REPAIR}`);
-    // The repair, the claims, the cancellations, and the new tickets.
-    assert.equal(await pushesOf(world, "agentq submit --no-wait"), 4);
+    // The repair, the claims with the cancellations, and the new tickets.
+    assert.equal(await pushesOf(world, "agentq submit --no-wait"), 3);
     // The cancelled tickets, the run's claim, the announcement, the landing, and the release.
     assert.ok(await pushesOf(world, `agentq wait ${CALM}`) <= 5);
     assert.deepEqual(world.titles(), TITLES);
@@ -53,7 +53,7 @@ test("giving up the lowest task queues all the others again, in one push", () =>
   withWorld(async (world) => {
     await world.ada(STACK);
     // Two pushes end the task. The others are as for a repair.
-    assert.equal(await pushesOf(world, "agentq abandon 0 --keep-above"), 5);
+    assert.equal(await pushesOf(world, "agentq abandon 0 --keep-above"), 4);
     await world.ada("agentq land || test $? = 1");
     assert.deepEqual(world.titles(), TITLES.slice(1));
   }));

@@ -63,6 +63,8 @@ export interface ChainReader {
   ): Promise<Entry<C>>;
   /** The commits of recently read entries. The origin has them, but a clone may not. */
   readonly commits: { get(oid: Oid): Uint8Array | undefined };
+  /** It may also hold the entries of the queue's other refs. */
+  readonly diskCache?: EntryCache | undefined;
   /** Puts an entry that this process wrote itself into the cache. */
   remember<C extends ChainName>(chain: C, commit: NewCommit): Promise<Entry<C>>;
 }
@@ -258,6 +260,7 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
         (cache.get(key("queue", oid)) ?? cache.get(key("done", oid)) ?? cache.get(key("lock", oid)))
           ?.content,
     },
+    diskCache,
     async remember(chain, { oid, content }) {
       const entry = await decodeEntry(chain, oid, content);
       cache.set(key(chain, oid), entry, content);

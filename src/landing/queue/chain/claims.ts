@@ -13,7 +13,7 @@ import { chainCommit, parseChainCommit } from "./chain-commit.ts";
 import { count } from "./message-schemas.ts";
 import { claimsRef } from "./names.ts";
 import { createRetry, PATIENCE_MS } from "./push-retry.ts";
-import { pushOnce } from "./push.ts";
+import { pushOnce, type PushRequest } from "./push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
 
 /** With the limits of their texts, this keeps an entry below the size limit of a message. */
@@ -59,16 +59,18 @@ let lastRead: { readonly head: Oid; readonly claims: readonly RepairClaim[] } | 
 
 /** @throws `corrupt-chain` */
 export async function readClaims(
-  { origin, names }: Queue,
+  { origin, names, chains }: Queue,
   { claimsHead: head }: Snapshot,
   signal?: AbortSignal,
 ): Promise<readonly RepairClaim[]> {
   if (head === undefined) return [];
   if (lastRead?.head === head) return lastRead.claims;
-  const content = (await origin.readCommits([head], signal)).get(head) ?? new Uint8Array();
+  const content = chains.diskCache?.get(head) ??
+    (await origin.readCommits([head], signal)).get(head) ?? new Uint8Array();
   try {
     const { message } = await parseChainCommit("lock", head, content);
     lastRead = { head, claims: entrySchema.parse(JSON.parse(message)).claims };
+    chains.diskCache?.put(head, new Uint8Array(content));
     return lastRead.claims;
   } catch (cause) {
     throw new AgentqError("corrupt-chain", `commit ${head} in ${claimsRef(names)} is not valid`, {
@@ -80,6 +82,30 @@ export async function readClaims(
   }
 }
 
+export type ChangeOfClaims = (
+  claims: readonly RepairClaim[],
+  snapshot: Snapshot,
+) => Promise<readonly RepairClaim[]>;
+
+/** What a push needs to make the change. Null if the claims stay as they are. @throws what `change` throws */
+export async function claimsUpdate(
+  queue: Queue,
+  snapshot: Snapshot,
+  change: ChangeOfClaims,
+  signal?: AbortSignal,
+): Promise<PushRequest | null> {
+  const before = await readClaims(queue, snapshot, signal);
+  const claims = (await change(before, snapshot)).slice(-MAX_CLAIMS);
+  if (JSON.stringify(claims) === JSON.stringify(before)) return null;
+  const old = snapshot.claimsHead ?? null;
+  const entry = { kind: "claims", claims };
+  const commit = await chainCommit(old ? [old] : [], entry, Date.now() / 1000, queue.format);
+  // Both caches go by the commit's id, so they are right even if the push is lost.
+  lastRead = { head: commit.oid, claims };
+  queue.chains.diskCache?.put(commit.oid, commit.content);
+  return { updates: [{ ref: claimsRef(queue.names), old, new: commit.oid }], commits: [commit] };
+}
+
 /**
  * Replaces the claims with what `change` makes of them, and asks again after a lost race.
  * @throws `push-refused`, `push-unknown`, and what `change` throws
@@ -87,24 +113,16 @@ export async function readClaims(
 export async function changeClaims(
   queue: Queue,
   snapshot: Snapshot,
-  change: (claims: readonly RepairClaim[], snapshot: Snapshot) => Promise<readonly RepairClaim[]>,
+  change: ChangeOfClaims,
   signal?: AbortSignal,
 ): Promise<void> {
   const start = snapshot.claimsHead ?? null;
   const retry = createRetry(systemClock, { what: "the claim", start, patience: PATIENCE_MS });
   for (;;) {
-    const before = await readClaims(queue, snapshot, signal);
-    const claims = (await change(before, snapshot)).slice(-MAX_CLAIMS);
-    if (JSON.stringify(claims) === JSON.stringify(before)) return;
-    const old = snapshot.claimsHead ?? null;
-    const entry = { kind: "claims", claims };
-    const commit = await chainCommit(old ? [old] : [], entry, Date.now() / 1000, queue.format);
-    const updates = [{ ref: claimsRef(queue.names), old, new: commit.oid }];
-    const pushed = await pushOnce(queue, { updates, commits: [commit], signal });
-    if (pushed.status === "won") {
-      lastRead = { head: commit.oid, claims };
-      return;
-    }
+    const update = await claimsUpdate(queue, snapshot, change, signal);
+    if (update === null) return;
+    const pushed = await pushOnce(queue, { ...update, signal });
+    if (pushed.status === "won") return;
     snapshot = await readSnapshot(queue, signal);
     await retry.again(snapshot.claimsHead ?? null, pushed, signal);
   }

@@ -8,7 +8,7 @@ import type { Oid } from "../../../git/types.ts";
 import { numberOf, type ResultEntry } from "../chain/chain.ts";
 import { type Control, isAnnounced, pushLockEntry, readControl, settled } from "./control.ts";
 import type { Paused } from "../chain/messages.ts";
-import { afterPush, foundAfterStop, toFindOut } from "../chain/push.ts";
+import { afterPush, foundAfterStop, type PushRequest, toFindOut } from "../chain/push.ts";
 import { createRetry, PATIENCE_MS } from "../chain/push-retry.ts";
 import { type Queue, readSnapshot, type Snapshot, unknownTicket } from "../chain/snapshot.ts";
 import { findResult, hasResult } from "../chain/early.ts";
@@ -19,6 +19,8 @@ export interface ControlOptions {
   /** The caller's participant id. */
   readonly by: string;
   readonly signal?: AbortSignal;
+  /** Updates of other refs, for the same atomic push. It is asked again after each lost race. */
+  readonly along?: ((snapshot: Snapshot) => Promise<PushRequest | null>) | undefined;
 }
 
 /**
@@ -44,8 +46,12 @@ async function changeControl(
     if (wanted === null) return snapshot;
     const control = settled(wanted, snapshot.next - 1);
     const entry = { holder: holderOf(snapshot.lock), by, at: clock.wall(), control };
-    const { pushed, made } = await pushLockEntry(queue, snapshot.lockHead, entry, { signal });
-    if (pushed.status === "won") return snapshot;
+    const more = { ...await options.along?.(snapshot), signal };
+    const { pushed, made } = await pushLockEntry(queue, snapshot.lockHead, entry, more);
+    if (pushed.status === "won") {
+      await queue.chains.remember("lock", made);
+      return snapshot;
+    }
     const old = snapshot.lockHead;
     /** Whether our entry is in the lock chain. */
     const wasApplied = async (now: Snapshot, signal?: AbortSignal): Promise<boolean> => {
@@ -72,14 +78,23 @@ async function changeControl(
 /** `announced` means that the host is landing the ticket already. A ticket that has a result keeps it. */
 type CancelOutcome = "cancelled" | "announced" | ResultEntry;
 
-/** Cancels the tickets with one lock entry, and returns the outcome for each. @throws `ticket-unknown` */
+export interface Cancellation {
+  readonly outcomes: Map<number, CancelOutcome>;
+  /** False if no ticket needed a lock entry. The updates of `along` are then still to be made. */
+  readonly hasPushed: boolean;
+  /** The queue afterwards. */
+  readonly snapshot: Snapshot;
+}
+
+/** Cancels the tickets with one lock entry. @throws `ticket-unknown` */
 export async function requestCancels(
   queue: Queue,
   snapshot: Snapshot,
   tickets: readonly number[],
   options: ControlOptions,
-): Promise<Map<number, CancelOutcome>> {
+): Promise<Cancellation> {
   let late: number[] = [];
+  let hasPushed = false;
   const last = await changeControl(queue, snapshot, options, "cancel", (control, now) => {
     const unknown = tickets.find((ticket) => ticket > numberOf(now.queue));
     if (unknown !== undefined) throw unknownTicket(unknown, now);
@@ -87,7 +102,8 @@ export async function requestCancels(
     const added = tickets.filter((ticket) =>
       !late.includes(ticket) && !hasResult(now, ticket) && !control.cancelled.includes(ticket)
     );
-    if (added.length === 0) return null;
+    hasPushed = added.length > 0;
+    if (!hasPushed) return null;
     return { ...control, cancelled: [...control.cancelled, ...added].sort((a, b) => a - b) };
   });
   // A partial ref update may have recorded a result just as we pushed our entry. No later push can land the ticket,
@@ -100,7 +116,7 @@ export async function requestCancels(
     const result = await findResult(queue, after, ticket, signal);
     outcomes.set(ticket, result ?? (late.includes(ticket) ? "announced" : "cancelled"));
   }
-  return outcomes;
+  return { outcomes, hasPushed, snapshot: after };
 }
 
 /**

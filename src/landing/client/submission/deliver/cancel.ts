@@ -1,5 +1,5 @@
 /** Cancels a ticket, for `cancel` and for a submission that replaces it. */
-import { AgentqError } from "../../../../errors.ts";
+import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { systemClock } from "../../../../platform/clock.ts";
 import type { Context } from "../../call/context.ts";
 import {
@@ -10,6 +10,7 @@ import {
   worktreeName,
 } from "../../call/session.ts";
 import { numberOf, type ResultEntry, type TicketEntry } from "../../../queue/chain/chain.ts";
+import { claimsUpdate } from "../../../queue/chain/claims.ts";
 import { describeClosing, requestsChanges } from "../../../queue/chain/decision-text.ts";
 import {
   closeTicket,
@@ -20,16 +21,17 @@ import {
   overrules,
 } from "../../../queue/chain/decisions.ts";
 import type { Follows } from "../../../queue/chain/message-schemas.ts";
-import { readSnapshot } from "../../../queue/chain/snapshot.ts";
+import { readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
 import { taskNumberOf } from "../../../queue/chain/task-names.ts";
 import type { RunSubject } from "../../../checks/runs/types.ts";
-import { isOnBranch, requestCancels } from "../../../queue/lease/operator.ts";
+import { type Cancellation, isOnBranch, requestCancels } from "../../../queue/lease/operator.ts";
 import { isSame } from "../../../clone/outbox/matching.ts";
 import { closingOf } from "../../../clone/enqueue/fence.ts";
 import { participantId } from "../../../clone/enqueue/participant.ts";
 import { describeTask } from "../../../clone/tasks/naming.ts";
 import { nameOfUser } from "../../../clone/working-copy/identity.ts";
 import { stopRuns } from "../conclude/results.ts";
+import { type NewClaims, pushClaims } from "../sharing/claims.ts";
 import { listTasks, tasksInQueue, tasksOf } from "../../call/tasks.ts";
 import { findTasks, isInQueue, type Task } from "../../../clone/tasks/task.ts";
 
@@ -42,15 +44,41 @@ export async function cancelIn(
   session: LandingSession,
   ticket: number,
 ): Promise<Outcome> {
-  return (await cancelTogether(context, session, [ticket])).get(ticket)!;
+  return (await cancelTogether(context, session, [ticket])).outcomes.get(ticket)!;
 }
 
-/** Like {@link cancelIn}, with one push for all the tickets. */
+/** Cancels the tickets and changes the claims, in one push if the origin takes both. */
+async function cancelWithClaims(
+  context: Context,
+  { queue, snapshot }: LandingSession,
+  tickets: readonly number[],
+  claims: NewClaims | undefined,
+): Promise<Cancellation> {
+  const { signal } = context;
+  const options = { clock: systemClock, by: participantId(), signal };
+  if (claims === undefined) return await requestCancels(queue, snapshot, tickets, options);
+  const along = (now: Snapshot) => claimsUpdate(queue, now, claims.change, signal);
+  let done: Cancellation;
+  try {
+    done = await requestCancels(queue, snapshot, tickets, { ...options, along });
+  } catch (error) {
+    if (!isAgentqError(error, "push-refused", "forbidden", "atomic-unsupported")) throw error;
+    // The origin may refuse only the ref of the claims.
+    const now = await readSnapshot(queue, signal);
+    await pushClaims(context, { queue, snapshot: now }, claims);
+    return await requestCancels(queue, now, tickets, options);
+  }
+  if (!done.hasPushed) await pushClaims(context, { queue, snapshot: done.snapshot }, claims);
+  return done;
+}
+
+/** Like {@link cancelIn}, with one push for all the tickets and the claims. It also returns the queue afterwards. */
 export async function cancelTogether(
   context: Context,
   session: LandingSession,
   tickets: readonly number[],
-): Promise<Map<number, Outcome>> {
+  claims?: NewClaims,
+): Promise<{ outcomes: Map<number, Outcome>; snapshot: Snapshot }> {
   const { signal } = context;
   const { queue, snapshot } = session;
   const outcomes = new Map<number, Outcome>(tickets.map((ticket) => [ticket, "on-branch"]));
@@ -58,9 +86,10 @@ export async function cancelTogether(
   for (const ticket of tickets) {
     if (!await isOnBranch(queue, snapshot, ticket, signal)) open.push(ticket);
   }
-  const options = { clock: systemClock, by: participantId(), signal };
+  const requested = await cancelWithClaims(context, session, open, claims);
+  const done = { outcomes, snapshot: requested.snapshot };
   const cancelled: { ticket: number; entry: TicketEntry | undefined }[] = [];
-  for (const [ticket, outcome] of await requestCancels(queue, snapshot, open, options)) {
+  for (const [ticket, outcome] of requested.outcomes) {
     if (outcome !== "announced") outcomes.set(ticket, outcome);
     if (outcome !== "cancelled") continue;
     const entry = ticket <= numberOf(snapshot.queue)
@@ -68,13 +97,13 @@ export async function cancelTogether(
       : undefined;
     cancelled.push({ ticket, entry });
   }
-  if ([...outcomes.values()].every((outcome) => outcome === "on-branch")) return outcomes;
+  if ([...outcomes.values()].every((outcome) => outcome === "on-branch")) return done;
   await stopRuns(context, session, (run) =>
     run.last < snapshot.next ||
     cancelled.some(({ ticket, entry }) =>
       mayHold(run, ticket, entry && taskNumberOf(entry.message))
     ));
-  if (cancelled.length === 0) return outcomes;
+  if (cancelled.length === 0) return done;
 
   // The user knows of the cancellation. Mark it as reported, so that the next submit queues a new ticket.
   const outbox = await outboxOrNull(context);
@@ -94,7 +123,7 @@ export async function cancelTogether(
       await tasksOf(context).record(task.name, { kind: "ended-here", key, ending });
     }
   }
-  return outcomes;
+  return done;
 }
 
 /** A run's range also spans the tickets that were left out of it. */
