@@ -38,7 +38,7 @@ test("reopening a queued task takes one push, and its repair another", () =>
     // The last read finds a decision whose push has crossed the ticket's.
     assert.deepEqual(
       await requestsOf(world, "echo second > one; agentq submit -m Fix --no-wait"),
-      ["ls-refs", "push queue", "ls-refs"],
+      ["ls-refs", "ls-refs", "push queue", "ls-refs"],
     );
     await world.ada("agentq wait");
     assert.deepEqual(world.titles(), ["One"]);
