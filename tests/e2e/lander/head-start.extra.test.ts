@@ -138,6 +138,21 @@ story("a sandbox that kills the run costs no attempt, and gets no further head s
   assert.deepEqual([titles(), runsAtPush], [["One", "Two"], 2]);
 });
 
+story("an install waits for the answer to the push", async ({ ada, server, titles }) => {
+  const log = join(tempDir(), "installs");
+  await ada(`sed -i '1a "setup": "echo >> ${log}",' agentq.json; git commit -qam Setup; git push`);
+  let hasInstalledAtPush;
+  server.intercept = async (exchange) => {
+    if (!isPush(exchange) || hasInstalledAtPush !== undefined) return false;
+    await new Promise((resolve) => setTimeout(resolve, 1000));
+    hasInstalledAtPush = fs.existsSync(log);
+    return false;
+  };
+  await ada("save One one.txt; agentq submit");
+  assert.deepEqual([titles(), hasInstalledAtPush], [["Setup", "One"], false]);
+  assert.equal(fs.readFileSync(log, "utf8"), "\n");
+});
+
 const STOPS = {
   "a pause": "agentq pause; save One one.txt",
   "a protected path": `sed -i '1a "protect": ["*.txt"],' agentq.json

@@ -28,11 +28,20 @@ const LASTING_MS = 1000;
 /** The CPUs must also have been free on average over this time, because a run pauses between its commands and probes. */
 const WINDOW_MS = 8000;
 
+type Sample = CpuTimes & { readonly at: number };
+let early: Sample | null = null;
+
+/** Takes a first sample for a lander that is about to begin, so that it need not wait for one. */
+export function sampleHostLoad(): void {
+  const times = readCpuTimes();
+  early = times && { ...times, at: systemClock.wall() };
+}
+
 /** Undefined where the load cannot be read. */
 export function watchHostLoad(): HostLoad | undefined {
   const kernel = kernelId();
   if (kernel === undefined) return undefined;
-  let samples: (CpuTimes & { readonly at: number })[] = [];
+  let samples: Sample[] = early && systemClock.wall() - early.at < WINDOW_MS ? [early] : [];
   let lastFullAt = 0;
 
   function since(from: number): Load {

@@ -72,7 +72,7 @@ export function createHeadStart(pipeline: Pipeline, { queue }: LandingSession): 
     const timer = setTimeout(() => begun = begin(), delay);
     return async (isQueued) => {
       clearTimeout(timer);
-      if (!isQueued) await (await begun)?.discard();
+      await (await begun)?.onPushed(isQueued);
     };
   };
 

@@ -6,6 +6,7 @@
  * So no lander uses the verdict unless it builds that very car. A ticket that loses its push or its base only wastes it.
  */
 import type { Clock } from "../../../platform/clock.ts";
+import type { RunRequest } from "../../checks/runs/types.ts";
 import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
 import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { holderOf } from "../../queue/lease/held-lock.ts";
@@ -18,12 +19,12 @@ import type { View } from "./view.ts";
 
 /**
  * Starts the run of the session's ticket, if that is due. It changes no ref, and stops no run.
- * @param isLeft this process may end at once, and its sandbox with it
+ * With `isLeft`, this process may end at once, and its sandbox with it.
  */
 export async function startAhead(
   session: Session,
   snapshot: Snapshot,
-  isLeft: boolean,
+  { isLeft, isQueued }: { readonly isLeft: boolean } & Pick<RunRequest, "isQueued">,
   signal: AbortSignal,
 ): Promise<void> {
   const { workspace } = await openTools(session);
@@ -38,12 +39,13 @@ export async function startAhead(
   const action = decide(view).find((one) => one.do === "start");
   const ticket = action?.span.cars.at(-1)!.ticket;
   if (!action || !ticket || numberOf(ticket) !== view.own) return;
-  await start(session, view, action, signal, { ticket: ticket.oid, isLeft });
+  const headStart = { ticket: ticket.oid, isLeft };
+  await start(session, view, action, signal, { headStart, isQueued });
 }
 
 export interface HeadStart {
-  /** Stops the run of a ticket that its push has not queued. */
-  discard(): Promise<void>;
+  /** Call it when the push has ended. It stops the run of a ticket that was not queued. */
+  onPushed(isQueued: boolean): Promise<void>;
   /**
    * Gives up a run that has not begun within `patienceMs`.
    * @returns what a lander would have said meanwhile
@@ -74,7 +76,9 @@ export function beginHeadStart(
     reservation: undefined,
     onProgress: (...line) => void lines.push(line),
   });
-  const begun = startAhead(session, snapshot, options.isLeft, signal).catch(() => {});
+  let settle: (isQueued: boolean) => void;
+  const push = { isLeft: options.isLeft, isQueued: new Promise<boolean>((done) => settle = done) };
+  const begun = startAhead(session, snapshot, push, signal).catch(() => {});
 
   async function finish(patienceMs: number): Promise<readonly ProgressLine[]> {
     await within(options.clock, patienceMs, begun);
@@ -85,7 +89,9 @@ export function beginHeadStart(
 
   return {
     finish,
-    async discard() {
+    async onPushed(isQueued) {
+      settle(isQueued);
+      if (isQueued) return;
       await finish(0);
       const runner = session.tools?.workspace.runner;
       const run = runner?.list().find(({ headStart }) => headStart?.ticket === own.oid);

@@ -188,7 +188,7 @@ async function step(
         if (!isAllowed(action)) return "read";
         const { clock, settlesAt = -Infinity } = session.options;
         if (clock.monotonic() < settlesAt && holdsOthersUp(action)) {
-          await startAhead(session, snapshot, true, signal);
+          await startAhead(session, snapshot, { isLeft: true }, signal);
           return notNow("the waiter is starting", Math.max(0, settlesAt - clock.monotonic()));
         }
         if (action.do !== "sleep") session.options.onAction?.(view, action);

@@ -19,7 +19,7 @@ export async function start(
   { snapshot, work }: View,
   { span: { cars, checks, subject }, fresh }: Action & { do: "start" },
   signal: AbortSignal,
-  headStart?: RunRequest["headStart"],
+  ahead: Pick<RunRequest, "headStart" | "isQueued"> = {},
 ): Promise<Next> {
   const { local, assembler } = await openTools(session);
   if (local.hasChanged()) return "read";
@@ -38,7 +38,7 @@ export async function start(
     retries: 0,
     stopTimeout: work!.config.stopTimeout,
     isUrgent: work!.isUrgent,
-    headStart,
+    ...ahead,
   }, signal);
   // Nothing has changed if another process is about to start its run.
   return local.hasChanged() ? snapshot : notNow("waiting for another process on this machine", 200);

@@ -86,7 +86,7 @@ export function createFleet(seed, settings, files = ["base"], ttl = TTL) {
       let headStart;
       const besidePush = lander && ((before, entries) => {
         headStart = beginHeadStart(queue, before, entries, lander);
-        return async (isQueued) => void (isQueued || await headStart.discard());
+        return headStart.onPushed;
       });
       const entry = await enqueue(queue, snapshot, {
         ...draft,

@@ -10,6 +10,7 @@ import { retryAfterMs } from "../../../../git/transport/protocol/again.ts";
 import { systemClock } from "../../../../platform/clock.ts";
 import { errnoOf } from "../../../../platform/fs/durable.ts";
 import { lockOpen } from "../../../../platform/fs/flock.ts";
+import { sampleHostLoad } from "../../../checks/runs/host-load.ts";
 import { finishBackgroundWork } from "../../call/background-work.ts";
 import {
   createContext,
@@ -75,6 +76,7 @@ export async function runWaiter(): Promise<number> {
     });
 
   note(null);
+  sampleHostLoad();
   try {
     const settlesAt = systemClock.monotonic() + SETTLING_MS;
     await landThroughOutages({ ...assignment, settlesAt }, stop.signal, note);
