@@ -9,8 +9,8 @@ import type { ElectionOptions, ProgressLine } from "../../lander/loop/lander-opt
 import { type LandingSession, recentRepository } from "../call/session.ts";
 import type { Pipeline } from "./types.ts";
 
-/** A push that ends sooner leaves no time to gain, and the head start would only hold up its answer. */
-const QUICK_PUSH_MS = 50;
+/** A request that ends sooner leaves no time to gain, and work beside it would only hold up its answer. */
+const QUICK_REQUEST_MS = 50;
 /** How long a waiting submit goes on preparing once its ticket is queued. Its lander then does so, and renews the lock. */
 const PATIENCE_MS = 3000;
 /** A checkout of more than about 5,000 files may outlast the push, so a background submit leaves it to its waiter. */
@@ -23,6 +23,20 @@ function mayStart({ context, options, budget }: Pipeline): boolean {
   if (!options.background || options.noDetach || process.pid === 1) return false;
   const index = fs.statSync(join(context.repository().gitDir, "index"), { throwIfNoEntry: false });
   return (index?.size ?? 0) <= MAX_INDEX_BYTES;
+}
+
+/**
+ * Loads the lander's code if the origin keeps the submit waiting for its first reads.
+ * @returns a function to call once they have ended
+ */
+export function loadWhileWaiting(pipeline: Pipeline): () => void {
+  async function load(): Promise<void> {
+    if (!mayStart(pipeline)) return;
+    await import("../../lander/workspace/clone-workspace.ts");
+    await import("../../lander/loop/head-start.ts");
+  }
+  const timer = setTimeout(() => load().catch(() => {}), QUICK_REQUEST_MS);
+  return () => clearTimeout(timer);
 }
 
 /** By the signal of the call. */
@@ -68,7 +82,7 @@ export function createHeadStart(pipeline: Pipeline, { queue }: LandingSession): 
       const { beginHeadStart } = await import("../../lander/loop/head-start.ts");
       return beginHeadStart(queue, snapshot, entries, { ...lander, isLeft });
     }
-    const delay = isLeft || !queue.chains.isRemote() ? QUICK_PUSH_MS : 0;
+    const delay = isLeft || !queue.chains.isRemote() ? QUICK_REQUEST_MS : 0;
     const timer = setTimeout(() => begun = begin(), delay);
     return async (isQueued) => {
       clearTimeout(timer);
