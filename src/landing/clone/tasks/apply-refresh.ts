@@ -43,6 +43,7 @@ export const withoutNumber = (attempt: Attempt): Attempt => ({
   ...attempt,
   ticket: null,
   since: undefined,
+  isRequeue: undefined,
   fault: undefined,
 });
 

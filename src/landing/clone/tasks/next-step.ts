@@ -2,12 +2,21 @@
 import type { Oid } from "../../../git/types.ts";
 import type { Result } from "../../queue/chain/messages.ts";
 import { labelOf } from "./naming.ts";
-import { awaitsApproval, isOpen, lastTicket, type Task, tasksBelow, taskState } from "./task.ts";
+import {
+  awaitsApproval,
+  hasUnfinishedRequeue,
+  isOpen,
+  lastTicket,
+  type Task,
+  tasksBelow,
+  taskState,
+  unlandedLine,
+} from "./task.ts";
 
 export type Step =
   /** Its ticket waits. */
   | { readonly do: "follow" }
-  /** What it was refused for has gone. */
+  /** What it was refused for has gone, or its requeue was interrupted. */
   | { readonly do: "requeue" }
   /** Somebody else has to act. The agent's own turn comes at `until`. */
   | {
@@ -40,6 +49,10 @@ export function nextStep(task: Task, facts: QueueFacts): Step {
   const taken = facts.taken?.get(task.name);
   if (taken) {
     return { do: "park", waitsFor: `a repair by ${taken.by}`, until: taken.until, isTaken: true };
+  }
+  if (hasUnfinishedRequeue(task)) {
+    const [, ...unlanded] = unlandedLine(facts.tasks, task);
+    return { do: unlanded.every((one) => taskState(one) === "waiting") ? "requeue" : "tell" };
   }
   if (state === "reopened" || state === "unqueued" || lastTicket(task).closed) {
     return { do: "tell" };
