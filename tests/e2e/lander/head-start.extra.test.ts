@@ -4,6 +4,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { git, tempDir } from "../../helpers/git.ts";
+import { needs } from "../../helpers/groups.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { processesOf, untilWaitersEnd } from "../harness/waiters.ts";
 import { isPush, withWorld } from "../submit/world.ts";
@@ -112,13 +113,10 @@ story("the run of a killed submit serves no other ticket", async (world, check) 
   assert.equal(git(origin, "rev-list", "--count", "--first-parent", "refs/weave/main/done"), "3");
 });
 
-story("a sandbox that kills the run costs no attempt, and gets no further head start", async (
-  { ada, server, titles },
-  check,
-) => {
+story("a run that is killed with its submit costs no attempt", async (world, check) => {
+  const { ada, server, titles } = world;
   const push = holdNextPush(server);
-  const submit = `agentq submit --background ${check.flag}`;
-  const { done } = ada.start(`save One one.txt; ${submit}`);
+  const { done } = ada.start(`save One one.txt; agentq submit --background ${check.flag}`);
   await hasRun(check);
   for (const pid of processesOf(ada.home, "--internal-run")) process.kill(pid, "SIGKILL");
   push.release();
@@ -126,16 +124,34 @@ story("a sandbox that kills the run costs no attempt, and gets no further head s
   check.pass();
   assert.doesNotMatch(await ada("agentq wait"), /killed/);
   await untilWaitersEnd(ada.home);
+  assert.deepEqual(titles(), ["One"]);
+});
 
-  let runsAtPush;
+story("a sandbox that ends with the submit keeps its installation", async (world) => {
+  needs("namespaces");
+  const { ada, server, titles } = world;
+  const log = join(tempDir(), "installs");
+  await ada(`sed -i '1a "setup": "echo >> ${log}",' agentq.json; git commit -qam Setup; git push`);
+  await ada("agentq warm");
   server.intercept = async (exchange) => {
-    if (!isPush(exchange) || runsAtPush !== undefined) return false;
-    await new Promise((resolve) => setTimeout(resolve, 1000));
-    runsAtPush = check.runs().length;
+    if (isPush(exchange)) await new Promise((resolve) => setTimeout(resolve, 1500));
     return false;
   };
-  await ada(`save Two two.txt; ${submit}; agentq wait`);
-  assert.deepEqual([titles(), runsAtPush], [["One", "Two"], 2]);
+  const submit = `agentq submit --background --verify-cmd "sleep 2"`;
+  await ada(`save One one.txt; unshare -Urpf --mount-proc sh -c '${submit}; true'`);
+  server.intercept = null;
+  await ada("agentq wait");
+  assert.deepEqual([titles(), fs.readFileSync(log, "utf8")], [["Setup", "One"], "\n"]);
+});
+
+story("a reopen whose push fails leaves the worktree as it was", async (world) => {
+  const { ada, server, titles, files } = world;
+  await ada("save One one.txt; agentq submit --no-wait; echo draft > draft.txt");
+  server.intercept = (exchange, response) => isPush(exchange) && !!response.writeHead(403).end();
+  await ada("agentq reopen 0", 2);
+  server.intercept = null;
+  await ada("echo next > next.txt; agentq submit -m Next");
+  assert.deepEqual([titles(), files()], [["One", "Next"], ["draft.txt", "next.txt", "one.txt"]]);
 });
 
 story("an install waits for the answer to the push", async ({ ada, server, titles }) => {

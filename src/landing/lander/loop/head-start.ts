@@ -95,7 +95,8 @@ export function beginHeadStart(
       await finish(0);
       const runner = session.tools?.workspace.runner;
       const run = runner?.list().find(({ headStart }) => headStart?.ticket === own.oid);
-      if (run) await runner!.forget(run.id);
+      // A check may take its time to stop, and the submit has an error to report or a push to repeat.
+      if (run) runner!.forget(run.id).catch(() => {});
     },
   };
 }
