@@ -37,7 +37,7 @@ export async function startAhead(
     : { state: snapshot.unacked === 1 ? "ours" : "free" };
   const view = await observeAhead(session, snapshot, lock, signal);
   const action = decide(view).find((one) => one.do === "start");
-  const ticket = action?.span.cars.at(-1)!.ticket;
+  const ticket = action?.span.cars.at(-1)?.ticket;
   if (!action || !ticket || numberOf(ticket) !== view.own) return;
   const headStart = { ticket: ticket.oid, isLeft };
   await start(session, view, action, signal, { headStart, isQueued });
