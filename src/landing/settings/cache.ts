@@ -1,10 +1,24 @@
 /** Decides which untracked paths of a checkout survive between runs. */
+import { basename } from "node:path";
 import type { KeepRule } from "../../git/checkout/clean.ts";
 import type { WorkTree } from "../../git/worktree/work-tree.ts";
 
 import { literalPrefix, pathMatcher, withoutBraces } from "./path-patterns.ts";
+import type { Check } from "./types.ts";
 
-/** @param cache the setting of that name; undefined for the default */
+/** What a run of the check finds of earlier ones. Without a setup, nothing says whether an installation fits the commit. */
+export function keptFor(check: Pick<Check, "setup" | "cache"> | undefined): KeepRule {
+  const isCache = cacheRule(check?.cache);
+  if (check?.setup || check?.cache) return isCache;
+  return (entry, files) =>
+    entry.isDirectory && isCache(entry, files) && isCargoTarget(files, entry.path);
+}
+
+/** Cargo compares each of its builds there with the sources. A project may give the folder another name. */
+const isCargoTarget = (files: WorkTree, path: string): boolean =>
+  basename(path) === "target" || files.glance(`${path}/.rustc_info.json`) !== null;
+
+/** @param cache the setting of that name; undefined for the folders in which tools usually keep packages and builds */
 export function cacheRule(cache: readonly string[] | undefined): KeepRule {
   const matches = pathMatcher(cache ?? ["node_modules"]);
   const exceptions = withoutBraces(cache ?? []).filter((pattern) => pattern.startsWith("!")).map(

@@ -68,14 +68,14 @@ scenario(
 
 scenario("without git, a stale file is blamed on its task or on the branch", async () => {
   // A second run would find its stamp, and pass.
-  const generate = "stamp=node_modules/$AGENTQ_TIP$(cat schema); [ -e $stamp ] && exit; " +
-    "mkdir -p node_modules; cat schema >client.gen; [ $(cat schema) != b ] || touch $stamp";
+  const generate = "stamp=target/$AGENTQ_TIP$(cat schema); [ -e $stamp ] && exit; " +
+    "mkdir -p target && touch target/CACHEDIR.TAG; cat schema >client.gen; [ $(cat schema) != b ] || touch $stamp";
   const regenerate = [{ paths: ["/client.gen"], run: "make client", compare: true }];
   const settings = initialSettings({ verify: [generate], regenerate }, null, false);
   const origin = makeOrigin({
     files: {
       "agentq.json": JSON.stringify(settings),
-      ".gitignore": "node_modules\n",
+      ".gitignore": "target\n",
       schema: "a\n",
       "client.gen": "a\n",
     },

@@ -89,13 +89,13 @@ scenario("landers of one clone with different states don't share a worktree", as
 });
 
 scenario("a new clone at the same path does not inherit the old clone's check caches", async () => {
-  const origin = makeOrigin({ files: { ".gitignore": "node_modules\n" } });
+  const origin = makeOrigin({ files: { ".gitignore": "target\n" } });
   const agent = makeAgent(origin);
-  await land(agent, "touch node_modules");
-  await land(agent, "test -e node_modules");
+  await land(agent, "mkdir -p target && touch target/CACHEDIR.TAG");
+  await land(agent, "test -e target");
   fs.rmSync(agent.dir, { recursive: true });
   git(dirname(agent.dir), "clone", "-q", origin.dir, agent.dir);
-  await land(agent, "test ! -e node_modules");
+  await land(agent, "test ! -e target");
   assert.equal(pools(agent.state).length, 1);
 });
 

@@ -10,12 +10,12 @@ import { scenario, until } from "../harness/scenario.ts";
 
 /** A queued ticket whose check notes each start and each SIGTERM, and waits until it may finish. */
 async function waitingCheck(last = "true") {
-  const origin = makeOrigin({ files: { ".gitignore": "node_modules\n" } });
+  const origin = makeOrigin({ files: { ".gitignore": "target\n" } });
   const agent = makeAgent(origin, { env: { PATH: "/usr/bin:/bin" } });
   const marks = tempDir();
   agentCommit(agent, { a: "a\n" });
   const check =
-    `trap 'touch ${marks}/stopped; exit 1' TERM; echo >>node_modules; echo >>${marks}/starts; ` +
+    `trap 'touch ${marks}/stopped; exit 1' TERM; mkdir -p target && touch target/CACHEDIR.TAG; echo >>target/runs; echo >>${marks}/starts; ` +
     `until test -e ${marks}/go; do sleep 0.05; done; ${last}`;
   await runJson(agent, ["submit", "--no-wait", "--verify-cmd", check]);
   const has = (name: string) => existsSync(join(marks, name));
@@ -68,7 +68,7 @@ for (const [signal, ...flags] of [["SIGINT"], ["SIGTERM", "--no-detach"]] as con
 }
 
 scenario("a run that dies with its container is started again, without its caches", async () => {
-  const { agent, marks, finish } = await waitingCheck("test $(wc -l <node_modules) = 1");
+  const { agent, marks, finish } = await waitingCheck("test $(wc -l <target/runs) = 1");
   const script = `"$@" & until test -e ${marks}/starts; do sleep 0.05; done; kill $!; wait`;
   const wrapper = ["/usr/bin/unshare", "-Urpf", "--mount-proc", "/bin/sh", "-c", script, "sh"];
   await run(agent, ["wait", "0"], { wrapper });

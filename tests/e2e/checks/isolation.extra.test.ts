@@ -6,7 +6,7 @@ import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { listProcesses } from "../../../src/platform/process/process-table.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
-import { agentCommit, makeAgent, run, start } from "../harness/agent.ts";
+import { agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { checkoutOf, checkoutToBe } from "../harness/checkout.ts";
 import { logLines, makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
@@ -67,11 +67,11 @@ scenario(
 );
 
 scenario(
-  "an editable install loads the checkout, whatever PYTHONPATH is, and borrows ignored modules",
+  "an editable install loads the checkout, whatever PYTHONPATH is, and borrows no ignored module",
   async () => {
     const { agent, passes } = project({
       ".gitignore": ".venv\n_version.py\ngen/\n*.mo\n*.egg-info\n__pycache__\n",
-      "src/shop/__init__.py": "from ._version import version\n",
+      "src/shop/__init__.py": "",
       "lib/__init__.py": "",
     });
     execFileSync("python3", ["-m", "venv", "--without-pip", ".venv"], { cwd: agent.dir });
@@ -92,10 +92,10 @@ scenario(
     write(agent.dir, "src/only_here/a.py", "");
     const check = [
       "import os, shop, __editable___finder as finder, importlib.metadata, importlib.util",
-      "assert shop.__file__ == os.getcwd() + '/src/shop/__init__.py' and shop.version == 7",
+      "assert shop.__file__ == os.getcwd() + '/src/shop/__init__.py'",
       "assert finder.MAPPING == {'prices': os.getcwd() + '/lib/__init__.py'}",
-      "assert not os.path.exists('src/shop/_version.py')",
-      "import shop.gen.a_pb2; assert not os.path.exists('src/shop/de.mo')",
+      "assert importlib.util.find_spec('shop._version') is None",
+      "assert importlib.util.find_spec('shop.gen') is None and not os.path.exists('src/shop/de.mo')",
       "assert importlib.metadata.version('shop') == '7'",
       "assert importlib.util.find_spec('only_here') is None",
     ].join("\n");
@@ -109,33 +109,46 @@ scenario(
   },
 );
 
-scenario("an import that the check itself leads to the checkout borrows nothing", async () => {
-  const { agent, passes } = project({ ".gitignore": "lib/\n", "src/shop/__init__.py": "" });
-  write(agent.dir, "src/shop/lib/__init__.py", "");
-  const own = "import os, sys; p = os.path.abspath('src'); p in sys.path or sys.path.insert(0, p)";
-  const ways = [
-    'python3 -B -c "import shop.lib"',
-    `! python3 -B -c "${own}; import shop.lib"`,
-    '! PYTHONPATH="src:$PYTHONPATH" python3 -B -c "import shop.lib"',
-    'cd src && ! python3 -B -c "import shop.lib"',
-  ];
-  await passes(ways.join(" && "), {}, { PYTHONPATH: `${agent.dir}/src` });
-});
-
-scenario("setuptools' finder lends a generated module to a package at the top", async () => {
-  const { agent, passes } = project({
-    ".gitignore": ".venv\n_version.py\n",
-    "shop/__init__.py": "",
-    "shop/sub/__init__.py": "",
+for (
+  const [statement, file, named] of [
+    ["from ._version import version", "_version.py", "_version.py"],
+    ["from . import _version", "_version.py", "_version.py"],
+    ["import shop.build.steps", "build/steps.py", "build/"],
+  ]
+) {
+  scenario(`"${statement}" finds no ignored module, and the refusal names it`, async () => {
+    const { agent } = project({
+      ".gitignore": "build/\n_version.py\n",
+      "src/shop/__init__.py": "",
+    });
+    write(agent.dir, `src/shop/${file}`, "version = 7\n");
+    agentCommit(agent, { "src/shop/__init__.py": statement });
+    const { status, json } = await run(
+      agent,
+      ["submit", "--json", "--verify-cmd", 'python3 -B -c "import shop"'],
+      { env: { PYTHONPATH: `${agent.dir}/src` } },
+    );
+    assert.equal(status, 1);
+    assert.match(json.report, new RegExp(`lacks the ignored src/shop/${named}, .*"install"`));
   });
-  execFileSync("python3", ["-m", "venv", "--without-pip", ".venv"], { cwd: agent.dir });
-  const [python] = fs.readdirSync(`${agent.dir}/.venv/lib`);
-  const packages = `${agent.dir}/.venv/lib/${python}/site-packages`;
-  write(packages, "shop.pth", "import __editable___finder\n");
-  write(packages, "__editable___finder.py", `MAPPING = {'shop': '${agent.dir}/shop'}\n`);
-  for (const folder of ["shop", "shop/sub"]) write(agent.dir, `${folder}/_version.py`, "");
-  const load = (name) => `"$AGENTQ_REPO/.venv/bin/python" -B -c "import ${name}._version"`;
-  await passes(`${load("shop")} && ! ${load("shop.sub")}`);
+}
+
+scenario("a branch whose check needs a generated module can get its first setup", async () => {
+  const verify = 'python3 -B -c "import shop._version"';
+  const { agent } = project({ ".gitignore": "_version.py\n", "src/shop/__init__.py": "" }, {
+    verify,
+  });
+  write(agent.dir, "src/shop/_version.py", "");
+  const env = { PYTHONPATH: `${agent.dir}/src` };
+  const setup = { run: "touch src/shop/_version.py" };
+  agentCommit(agent, { "agentq.json": JSON.stringify({ verify, setup }), "code": "" });
+  const refused = await run(agent, ["submit"], { env });
+  assert.equal(refused.status, 1);
+  assert.match(refused.stdout + refused.stderr, /_version\.py, .*only sets "install"/);
+  await runJson(agent, ["start"]);
+  agentCommit(agent, { "agentq.json": JSON.stringify({ verify, setup }) });
+  const { status, stdout, stderr } = await run(agent, ["submit"], { env });
+  assert.equal(status, 0, stdout + stderr);
 });
 
 scenario("a package's ignored data stays in the clone, and localFiles supplies it", async () => {
@@ -168,7 +181,7 @@ scenario(
 );
 
 scenario(
-  "a tracked folder of a search path keeps its links and ignored folders, and its scripts run in the checkout",
+  "a tracked folder of the PATH keeps its links to ignored tools, and one of headers lends nothing",
   async () => {
     const { agent, passes } = project({
       ".gitignore": ".venv\n.tools\nthird\n",
@@ -185,7 +198,7 @@ scenario(
     script("bin/wrapper", 'cd "${0%/*}/.." && ./.venv/bin/tool');
     fs.symlinkSync("../.tools/lint", join(agent.dir, "bin/lint"));
     git(agent.dir, "add", "bin");
-    const headers = 'test -e "${CPATH#*:}/third/x.h" && test ! -e "${CPATH#*:}/a.h"';
+    const headers = 'test "$CPATH" -ef include && test ! -e "$CPATH/third"';
     const env = { PATH: `${agent.dir}/bin:/usr/bin:/bin`, CPATH: `${agent.dir}/include` };
     await passes(`lint && test "$(command -v wrapper)" -ef bin/wrapper && ${headers}`, {}, env);
     const { stdout, stderr } = await run(agent, ["try", "--verify-cmd", "wrapper"], { env });
@@ -324,6 +337,24 @@ scenario(
     });
   },
 );
+
+scenario("a Python manifest has a new time in each run, and git sees no change", async () => {
+  const { log, passes } = project({ "lib/pyproject.toml": "" });
+  const check = 'stat -c %z lib/pyproject.toml >>"$LOG" && git diff-index --quiet HEAD';
+  for (const _ of [1, 2, 3]) await passes(check);
+  assert.equal(new Set(logLines(log)).size, 3);
+});
+
+scenario("stats names install for a check that installs by itself, until it is set", async () => {
+  const { agent } = project();
+  agentCommit(agent, { a: "" });
+  await runJson(agent, ["submit", "--verify-cmd", "true || npm ci"]);
+  const { stdout } = await run(agent, ["stats"]);
+  assert.match(stdout, /"true \|\| npm ci" installs in every run\.\n.* as "install" in agentq/);
+  agentCommit(agent, { "agentq.json": JSON.stringify({ install: "npm ci" }) });
+  git(agent.dir, "push", "-q", "origin", "HEAD:main");
+  assert.equal((await runJson(agent, ["stats"])).installingCheck, undefined);
+});
 
 scenario("a warmed checkout stays in a repository, unless it is a workspace of pnpm", async () => {
   const { agent } = project({ lock: "" }, {

@@ -90,10 +90,16 @@ for (const isFirst of [true, false]) {
     `ignored files of a killed ${isFirst ? "first" : "later"} checkout reach no other check`,
     async () => {
       const origin = makeOrigin();
-      pushOutside(origin, { ".gitignore": "gen/\nnode_modules\n" });
+      pushOutside(origin, { ".gitignore": "gen/\ntarget\n" });
       const agent = makeAgent(origin);
       agentCommit(agent, { a: "a\n" });
-      if (!isFirst) await runJson(agent, ["submit", "--verify-cmd", "touch node_modules"]);
+      if (!isFirst) {
+        await runJson(agent, [
+          "submit",
+          "--verify-cmd",
+          "mkdir -p target && touch target/CACHEDIR.TAG",
+        ]);
+      }
       write(agent.dir, "gen/1", "1\n");
       git(agent.dir, "add", "-f", "gen");
       agentCommit(agent, { z: "z\n" });
@@ -107,7 +113,7 @@ for (const isFirst of [true, false]) {
       await runJson(agent, [
         "submit",
         "--verify-cmd",
-        `test ! -e gen${isFirst ? "" : " -a -e node_modules"}`,
+        `test ! -e gen${isFirst ? "" : " -a -e target"}`,
       ]);
     },
   );

@@ -23,14 +23,14 @@ scenario(
     };
     await lands(2, "pwd | grep /clones/ && [ $(git remote -v | wc -l) = 2 ]");
     git(a.dir, "config", "core.autocrlf", "true");
-    write(a.dir, ".git/info/exclude", "node_modules\n");
-    await lands(3, "touch node_modules && git check-ignore node_modules");
+    write(a.dir, ".git/info/exclude", "target\n");
+    await lands(3, "mkdir -p target && touch target/CACHEDIR.TAG && git check-ignore target");
     git(a.dir, "config", "--unset", "core.autocrlf");
-    await lands(2, "[ -e node_modules ]");
+    await lands(2, "[ -e target ]");
     write(a.dir, ".git/info/attributes", "text eol=crlf\n");
     await lands(3, "git check-attr eol text | grep crlf");
     write(a.dir, ".git/info/attributes", "");
     write(a.dir, ".git/info/exclude", "");
-    await lands(2, "[ ! -e node_modules ]");
+    await lands(2, "[ ! -e target ]");
   },
 );

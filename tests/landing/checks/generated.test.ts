@@ -7,7 +7,7 @@ import { parseBranchConfig } from "../../../src/landing/settings/branch-config.t
 import { listChecks } from "../../../src/landing/settings/check-list.ts";
 import { createInputHasher } from "../../../src/landing/settings/inputs.ts";
 import { git, makeRepo, tempDir, write } from "../../helpers/git.ts";
-import { project } from "./project.ts";
+import { MAKE_TARGET, project } from "./project.ts";
 import { openRunner, signal, ticketFor } from "./setting.ts";
 
 const ENTRY = { paths: ["/gen", "!/gen/notes"], run: "make gen", compare: true };
@@ -62,7 +62,7 @@ test("the check that changed a file fails, and its output names no failed test o
 });
 
 test("no retry excuses a stale file, because a generator may skip its second run", async () => {
-  const once = "[ -e node_modules ] || cp src gen/a; mkdir -p node_modules";
+  const once = `[ -e target ] || cp src gen/a; ${MAKE_TARGET}`;
   const { candidate, check } = await branch({ verify: [once] });
   assert.notEqual((await check(candidate({ src: "b\n" }), null, { retries: 1 })).failed, null);
 });

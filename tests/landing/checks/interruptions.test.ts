@@ -4,10 +4,10 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { startAwakeTimer } from "../../../src/platform/process/awake-timer.ts";
-import { project } from "./project.ts";
+import { MAKE_TARGET, project } from "./project.ts";
 import { openRunner, until } from "./setting.ts";
 
-const DAMAGE = "mkdir -p node_modules; touch node_modules/half";
+const DAMAGE = `${MAKE_TARGET}; touch target/half`;
 
 async function machine() {
   const made = project({});
@@ -31,7 +31,7 @@ test("a run that is killed loses its caches", async () => {
 });
 
 test("the caches of a stopped run are kept, but cannot fail the next one", async () => {
-  for (const [command, usedCache] of [["true", true], ["! test -e node_modules/half", false]]) {
+  for (const [command, usedCache] of [["true", true], ["! test -e target/half", false]]) {
     const { check, stop } = await machine();
     await stop(DAMAGE, { stopTimeout: 600 });
     const outcome = await check(command);

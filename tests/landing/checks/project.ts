@@ -6,7 +6,7 @@ export function project(files = {}) {
   const seed = makeRepo();
   const base = commit(seed, "base", {
     README: "hello\n",
-    ".gitignore": "cache\nnode_modules\ndist\n",
+    ".gitignore": "cache\nnode_modules\ndist\ntarget\n",
     ...files,
   });
   const [origin, clone] = [join(tempDir(), "origin.git"), join(tempDir(), "clone")];
@@ -25,3 +25,6 @@ export function project(files = {}) {
   }
   return { seed, base, candidate, marks: tempDir(), machine: { origin, clone, state: tempDir() } };
 }
+
+/** Makes the only folder that stays between runs without settings. */
+export const MAKE_TARGET = "mkdir -p target; touch target/CACHEDIR.TAG";

@@ -9,7 +9,7 @@ import { failureDigest } from "../../../src/landing/checks/runs/failure-names.ts
 import { readRunLog } from "../../../src/landing/checks/runs/logs.ts";
 import { MAX_RECORDS } from "../../../src/landing/checks/runs/run-store.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
-import { project } from "./project.ts";
+import { MAKE_TARGET, project } from "./project.ts";
 import { isAlive, numbersIn, openRunner, signal, ticketFor, until } from "./setting.ts";
 
 const CALLER = new URL("./caller.ts", import.meta.url).pathname;
@@ -84,7 +84,7 @@ describe("a detached run", () => {
         detach: true,
       });
       const command =
-        `test -e ${marks}/p && exit; mkdir node_modules; timeout 600 sleep 600 & sleep 0.1; echo $PPID $! >${marks}/p; wait`;
+        `test -e ${marks}/p && exit; ${MAKE_TARGET}; timeout 600 sleep 600 & sleep 0.1; echo $PPID $! >${marks}/p; wait`;
       const wanted = await request(base, [candidate()], command);
       const id = await start(wanted);
       const [owner, sleeper] = await numbersIn(`${marks}/p`);

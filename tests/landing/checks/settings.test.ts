@@ -32,12 +32,12 @@ async function branch(settings, files = {}) {
 
 test("only caches survive a run, and a fresh run has none", async () => {
   const build =
-    "for d in node_modules node_modules/.cache cache dist dist/deps loose own; do mkdir $d; touch $d/x; done; " +
-    "touch cache/CACHEDIR.TAG; echo '*' >own/.gitignore";
+    "for d in node_modules node_modules/.cache cache dist dist/deps loose own target; do mkdir $d; touch $d/x; done; " +
+    "touch cache/CACHEDIR.TAG own/CACHEDIR.TAG target/CACHEDIR.TAG; echo '*' >own/.gitignore";
   const look = "find * -name x | LC_ALL=C sort | xargs";
   for (
     const [cache, kept] of [
-      [undefined, "cache/x node_modules/.cache/x node_modules/x"],
+      [undefined, "target/x"],
       [
         ["dist/deps", "loose", "own", "node_modules", "!node_modules/.cache"],
         "dist/deps/x loose/x node_modules/x own/x",
@@ -53,6 +53,21 @@ test("only caches survive a run, and a fresh run has none", async () => {
     const fresh = await check(look, head, { fresh: true });
     assert.deepEqual([fresh.report, fresh.usedCache], ["", false]);
   }
+});
+
+test("a setup keeps the usual folders of packages without the setting cache", async () => {
+  const run = "mkdir node_modules cache; date +%N | tee cache/CACHEDIR.TAG >node_modules/x";
+  const verify = [{ run: "cat node_modules/x cache/CACHEDIR.TAG" }];
+  const { check } = await branch({ setup: { run, inputs: ["README"] }, verify });
+  const { report } = await check();
+  assert.match(report, /^\d+\n\d+$/);
+  assert.equal((await check()).report, report);
+});
+
+test("a check that installs by itself and lacks its registry is told of install", async () => {
+  const { check } = await branch({});
+  assert.match((await check("echo EAI_AGAIN; false && npm ci")).report, /as "install" in agentq/);
+  assert.doesNotMatch((await check("echo EAI_AGAIN; false")).report, /install/);
 });
 
 const installing = (more = "") => ({

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { project } from "./project.ts";
+import { MAKE_TARGET, project } from "./project.ts";
 import { openRunner, until } from "./setting.ts";
 
 const asProbe = (wanted) => ({ ...wanted, subject: { ...wanted.subject, tests: ["t/a.test.js"] } });
@@ -50,12 +50,12 @@ test("the setup of a probe gets no test files", async () => {
 
 test("the caches of a stopped run stay doubtful after a probe has passed", async () => {
   const { wanted, start, run, runner, mark } = await machine();
-  const damage = "mkdir -p node_modules; touch node_modules/half";
+  const damage = `${MAKE_TARGET}; touch target/half`;
   const id = await start(await wanted(`${damage}; ${holding(mark("check"))}`));
   await until(() => fs.existsSync(mark("check")));
   await runner.forget(id);
-  const probe = await run(asProbe(await wanted("test -e node_modules/half")));
+  const probe = await run(asProbe(await wanted("test -e target/half")));
   assert.equal(probe.outcome.failed, null);
-  const { outcome } = await run(await wanted("! test -e node_modules/half"));
+  const { outcome } = await run(await wanted("! test -e target/half"));
   assert.deepEqual([outcome.failed, outcome.usedCache], [null, false]);
 });

@@ -1,13 +1,10 @@
 /** Finds Python's editable installs, and what they use in a clone. python-hook.ts points them at the checkout. */
 import fs from "node:fs";
 import { basename, delimiter, dirname, isAbsolute, join } from "node:path";
-import { fileURLToPath } from "node:url";
-import * as z from "zod/mini";
 import { attempt } from "../../../errors.ts";
 import type { Env } from "../../../git/config/config-sources.ts";
 import { namesIn, readText } from "../../../git/files.ts";
 import { realPath } from "./checkouts.ts";
-import { quietly } from "../../../platform/quietly.ts";
 
 /** The files in `site-packages` that point to a project's sources. */
 const EDITABLE = /\.(pth|egg-link)$|editable.*\.py$|^_[^_].*_impl.*\.py$/;
@@ -19,12 +16,6 @@ const pathsIn = (directory: string, wanted = /^/): string[] =>
 const packageFolders = (prefix: string): string[] =>
   pathsIn(join(prefix, "lib"), /^(python|pypy)/)
     .flatMap((path) => pathsIn(path, /^(site|dist)-packages$/));
-
-/** How an installer records a package that came from a folder (PEP 610). */
-const directUrlSchema = z.object({
-  url: z.string(),
-  dir_info: z.object({ editable: z.optional(z.boolean()) }),
-});
 
 /**
  * The absolute paths in the editable installs of every Python that a check may start, as they are spelled there.
@@ -52,26 +43,6 @@ export function foldersBehind(path: string): string[] {
   return [...new Set(folders)].filter((folder) => folder !== realPath(path));
 }
 
-/**
- * uv keeps its copy of a local package while the manifest has the same time, whatever happens to the sources. This makes
- * it build those in the checkout's `.venv` again, as in a fresh clone.
- */
-export function renewLocalCopies(checkout: string): void {
-  const records = packageFolders(join(checkout, ".venv"))
-    .flatMap((path) => pathsIn(path, /\.dist-info$/));
-  for (const record of records) {
-    quietly(() => {
-      const text = fs.readFileSync(join(record, "direct_url.json"), "utf8");
-      const { url, dir_info } = directUrlSchema.parse(JSON.parse(text));
-      const [folder, now] = [realPath(fileURLToPath(url)), new Date()];
-      if (dir_info.editable || !`${folder}/`.startsWith(`${checkout}/`)) return;
-      for (const path of pathsIn(folder, /^(pyproject\.toml|setup\.py)$/)) {
-        fs.lutimesSync(path, now, now);
-      }
-    });
-  }
-}
-
 function pythonPrefixes({ PATH = "", HOME = "", VIRTUAL_ENV, CONDA_PREFIX }: Env): string[] {
   const bins = PATH.split(delimiter).filter((bin) => fs.existsSync(join(bin, "python3")));
   // The shims of pyenv, asdf and mise can lead to any of their versions.
@@ -90,34 +61,4 @@ function pythonPrefixes({ PATH = "", HOME = "", VIRTUAL_ENV, CONDA_PREFIX }: Env
 function readSmallFile(path: string): string {
   const stat = attempt(() => fs.statSync(path));
   return stat?.isFile() && stat.size <= MAX_EDITABLE_BYTES ? readText(path) ?? "" : "";
-}
-
-/** These are no part of a package, even if they lie in its folder. */
-const FOREIGN = /^(\.|(__pycache__|node_modules|tests?)$)|\.egg-info$/;
-
-/**
- * The ignored modules in `folder`, and the ignored modules and folders in its packages.
- * @param isPackage whether `folder` is one itself
- * @returns relative paths
- */
-export function ignoredInPackages(
-  folder: string,
-  isIgnored: (path: string, isDirectory: boolean) => boolean,
-  isPackage: boolean = fs.existsSync(join(folder, "__init__.py")),
-): string[] {
-  const entries = attempt(() => fs.readdirSync(folder, { withFileTypes: true })) ?? [];
-  const isTop = entries.some(({ name }) => name === ".git");
-  return entries.filter(({ name }) => !FOREIGN.test(name)).flatMap((entry) => {
-    const [{ name }, path] = [entry, join(folder, entry.name)];
-    if (!entry.isDirectory()) {
-      return /\.(py|so)$/.test(name) && isIgnored(path, false) ? [name] : [];
-    }
-    const has = (file: string) => fs.existsSync(join(path, file));
-    if (has("pyvenv.cfg")) return [];
-    const isPart = isPackage || has("__init__.py");
-    if (isIgnored(path, true)) return isPart ? [name] : [];
-    // A namespace package has no `__init__.py`, but neither have most folders at the top of a project.
-    if (isTop && !isPart) return [];
-    return ignoredInPackages(path, isIgnored, true).map((one) => join(name, one));
-  });
 }

@@ -1,4 +1,4 @@
-/** Lends the ignored tools that belong to a tracked folder of a search path, without the clone's sources beside them. */
+/** Lends the ignored tools that belong to a tracked folder of the `PATH`, without the clone's sources beside them. */
 import fs from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../../git/files.ts";

@@ -11,50 +11,26 @@ import { quietly } from "../../../platform/quietly.ts";
 export interface Source {
   readonly old: string;
   readonly new: string;
-  /** Its ignored modules and packages, relative to the folder. */
-  readonly ignored: readonly string[];
 }
 
-export interface PythonRedirection {
-  /** The sources behind each path of an editable install. */
-  readonly editable: Readonly<Record<string, readonly Source[]>>;
-  /** Those in `PYTHONPATH`, which names the checkout's already. */
-  readonly searched: readonly Source[];
-}
+/** The sources behind each path of an editable install. */
+export type PythonRedirection = Readonly<Record<string, readonly Source[]>>;
 
 const HOOK = `
 import os, sys
 
 def redirect():
     here = os.path.dirname(os.path.abspath(__file__))
-    moves = {os.path.normpath(path): sources for path, sources in DATA["editable"].items()}
-    entries, packages, ignored, searched = {}, {}, set(), {}
+    moves = {os.path.normpath(path): sources for path, sources in DATA.items()}
 
-    def use(source, is_entry):
-        # A finder may name a package by its __init__.py.
-        old, new = (os.path.dirname(one) if one.endswith("/__init__.py") else one for one in (source["old"], source["new"]))
-        ignored.update(os.path.join(old, path) for path in source["ignored"])
-        if not is_entry:
-            packages[new] = old
-            return source["new"]
-        # The slash tells this entry from one that the check adds for the same folder.
-        entries[new + "/"] = old
-        return new + "/"
+    def sources_of(path):
+        return moves.get(os.path.normpath(path), []) if isinstance(path, str) else []
 
-    def moved(paths, is_entry=False):
-        result = []
-        for path in paths:
-            sources = moves.get(os.path.normpath(path)) if isinstance(path, str) else None
-            result += [use(one, is_entry) for one in sources] if sources else [path]
-        return result
+    def moved(paths):
+        return [new for path in paths for new in [one["new"] for one in sources_of(path)] or [path]]
 
-    # The check itself has put there whatever precedes this module's folder.
-    listed = [os.path.abspath(path) for path in os.environ.get("PYTHONPATH", "").split(os.pathsep)]
-    for source in DATA["searched"]:
-        new = source["new"]
-        if new in sys.path and new in listed and here in listed[:listed.index(new)]:
-            sys.path[sys.path.index(new)] = use(source, True)
-    sys.path[:] = moved([path for path in sys.path if path != here], True)
+    entries = {one["new"]: one["old"] for path in sys.path for one in sources_of(path)}
+    sys.path[:] = moved([path for path in sys.path if path != here])
     # The finders of setuptools, Hatchling and others keep their paths in dictionaries.
     modules = [module for name, module in list(sys.modules.items()) if "editable" in name]
     for holder in modules + sys.meta_path:
@@ -66,39 +42,12 @@ def redirect():
                     elif isinstance(value, str):
                         table[key] = moved([value])[0]
 
-    class Watcher:
-        """Notes where each import began, because sys.path may change."""
+    class Metadata:
+        """Supplies the record of the install that setup.py develop keeps beside the clone's sources, and no module."""
 
         @staticmethod
         def find_spec(name, path=None, target=None):
-            if path is None:
-                searched[name] = list(sys.path)
-
-    def folders_without_redirection(name, path):
-        from importlib.machinery import PathFinder
-        parts = name.split(".")
-        folders = [entries.get(one, one) for one in searched.get(parts[0], sys.path)]
-        for part in parts[:-1]:
-            spec = PathFinder.find_spec(part, folders)
-            if spec is None:
-                # The finder of an editable install comes after sys.path.
-                return [old + one[len(new):] for one in map(str, path or []) for new, old in packages.items() if (one + "/").startswith(new + "/")]
-            folders = list(spec.submodule_search_locations or [])
-        # That of setuptools also supplies the direct children of a package that was found elsewhere.
-        mapped = [getattr(module, "MAPPING", {}).get(name.rpartition(".")[0]) for module in modules]
-        return folders + [packages[one] for one in mapped if one in packages]
-
-    class Generated:
-        """Supplies an ignored module if the import would have reached the clone, and the metadata of setup.py develop."""
-
-        @staticmethod
-        def find_spec(name, path=None, target=None):
-            if name.rpartition(".")[2] not in names:
-                return None
-            from importlib.machinery import PathFinder
-            spec = PathFinder.find_spec(name, folders_without_redirection(name, path))
-            if spec and ignored.intersection(spec.submodule_search_locations or [spec.origin]):
-                return spec
+            return None
 
         @staticmethod
         def find_distributions(context=None):
@@ -107,9 +56,8 @@ def redirect():
             path = [old for new, old in entries.items() if new in wanted.path]
             return MetadataPathFinder.find_distributions(DistributionFinder.Context(name=wanted.name, path=path))
 
-    names = {os.path.basename(path).split(".")[0] for path in ignored}
-    if (entries or packages) and sys.version_info >= (3, 8):
-        sys.meta_path[:] = [Watcher] + sys.meta_path + [Generated]
+    if entries and sys.version_info >= (3, 8):
+        sys.meta_path.append(Metadata)
     # This module hides any other of its name.
     own = sys.modules.pop("sitecustomize")
     try:

@@ -11,7 +11,7 @@ import { cacheRule } from "../../settings/cache.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import type { Check } from "../../settings/types.ts";
 import { realPath } from "./checkouts.ts";
-import { editableTargets, foldersBehind, ignoredInPackages } from "./editable-installs.ts";
+import { editableTargets, foldersBehind } from "./editable-installs.ts";
 import { ignoredPaths, type IsIgnored, trackedPaths } from "./ignored-paths.ts";
 import { type Found, ignoredEntries } from "./lent-tools.ts";
 import { HOOK_VARIABLE, type Source, writeHook } from "./python-hook.ts";
@@ -73,10 +73,9 @@ export function redirectedPaths(
     if (kind === "untracked" || kind === "packages" && !installsPackages(request, moved)) {
       return [moved, path];
     }
-    // Python gets ignored modules in another way.
-    if (name === "PYTHONPATH") return [moved];
-    replaced.push({ variable: name, real, moved, top });
-    if (kind === "packages") return [moved];
+    replaced.push({ variable: name === "PYTHONPATH" ? null : name, real, moved, top });
+    // An ignored module or header among the sources may be one that the task forgot to commit.
+    if (kind === "packages" || name !== "PATH") return [moved];
     return [moved, ...writingTo(scratch, () => ignoredEntries(found, newFolder()))];
   }
 
@@ -97,21 +96,17 @@ export function redirectedPaths(
     const folderOf = (one: string) => one.replace(/\/__init__\.py$/, "");
     const real = folderOf(found.real);
     replaced.push({ variable: null, real, moved: folderOf(found.moved), top: found.top });
-    const ignored = ignoredInPackages(real, found.isIgnored);
-    return [{ old: found.real, new: found.moved, ignored }];
+    return [{ old: found.real, new: found.moved }];
   }
 
   const top = request.clone?.workTree;
   const installs = editableTargets(env, top ? environmentsIn(top).map((one) => join(top, one)) : [])
     .map((one) => ({ ...one, sources: foldersBehind(one.path).flatMap(sourceAt) }))
     .filter(({ sources }) => sources.length > 0);
-  const inPythonPath = env.PYTHONPATH?.split(delimiter).flatMap(sourceAt) ?? [];
-  if (installs.length === 0 && inPythonPath.every(({ ignored }) => ignored.length === 0)) {
-    return { changes, replaced };
-  }
+  if (installs.length === 0) return { changes, replaced };
   const folder = newFolder();
   const editable = Object.fromEntries(installs.map(({ path, sources }) => [path, sources]));
-  writeHook(folder, { editable, searched: inPythonPath }, installs.map(({ site }) => site));
+  writeHook(folder, editable, installs.map(({ site }) => site));
   const rest = changes.PYTHONPATH ?? env.PYTHONPATH;
   const PYTHONPATH = rest ? folder + delimiter + rest : folder;
   return { changes: { ...changes, PYTHONPATH, [HOOK_VARIABLE]: folder }, replaced };

@@ -13,6 +13,7 @@ import { formatOf } from "../../../git/objects/object-format.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { isLockFile } from "../../../merge/gate/exemptions.ts";
+import { pathText } from "../../../merge/state.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { quietly } from "../../../platform/quietly.ts";
@@ -72,6 +73,8 @@ export function outdatedCaches(
   const save = (record: ManifestRecord) => fs.writeFileSync(file, JSON.stringify(record));
   if (changed.length > 0) writingTo(file, () => save({ ...last, changed }));
 
+  if (!setup) touchPythonProjects(checkout.path, Object.keys(last.manifests));
+
   const receipt = setup && changed.length > 0 ? readReceipt(gitDir) : null;
   // `cargo fetch` builds nothing.
   const installed = (receipt ? madeBy(receipt) : []).filter((path) =>
@@ -104,6 +107,17 @@ export function outdatedCaches(
       quietly(() => fs.writeFileSync(receiptPath(gitDir), text));
     },
   };
+}
+
+/**
+ * The cache of uv supplies its build of a local package while the manifest has the same path and time, whatever happens to
+ * the sources. In a fresh clone, the time is new. The checkout that follows records it in the index.
+ */
+function touchPythonProjects(checkout: string, manifests: readonly string[]): void {
+  const now = new Date();
+  for (const path of manifests.filter((one) => /(^|\/)(pyproject\.toml|setup\.py)$/.test(one))) {
+    quietly(() => fs.lutimesSync(join(checkout, pathText(path)), now, now));
+  }
 }
 
 /** Cargo uses what is in these folders only if its fingerprint holds. */

@@ -1,5 +1,6 @@
-/** Recognizes a setup that could not reach its registry. That only adds advice to the report. */
+/** Recognizes an install that could not reach its registry. That only adds advice to the report. */
 import { commandName } from "../../../advice/command.ts";
+import { installsByItself, KEEP_PACKAGES } from "./own-install.ts";
 
 const UNREACHABLE = new RegExp(
   [
@@ -24,4 +25,10 @@ export function registryAdvice(output: string, setting = "setup"): string[] {
     `the ${setting} could not reach a server. If this machine has a network only while it is set up, ` +
     `run ${commandName("warm")} at that time`,
   ];
+}
+
+/** The same for a failed check without a setup. */
+export function ownInstallAdvice(output: string, command: string): string[] {
+  if (!installsByItself(command) || !UNREACHABLE.test(output)) return [];
+  return [`this check installs in every run, and may have lacked its registry. ${KEEP_PACKAGES}`];
 }

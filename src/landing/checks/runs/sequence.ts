@@ -3,7 +3,7 @@
  * that it would find if its ticket were alone in the run.
  */
 import type { KeepRule } from "../../../git/checkout/clean.ts";
-import { cacheRule } from "../../settings/cache.ts";
+import { keptFor } from "../../settings/cache.ts";
 import type { Check, RunRequest } from "./types.ts";
 
 /** Required checks come first, in the order of `agentq.json`, whichever tickets they apply to. */
@@ -43,7 +43,7 @@ export function ticketIsolation(
       return null;
     }
     if (!isNeighbour(previous)) return null;
-    const isCache = cacheRule(check.cache);
+    const isCache = keptFor(check);
     return (entry, files) => shared.has(entry.path) || isCache(entry, files);
   };
 }

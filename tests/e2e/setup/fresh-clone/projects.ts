@@ -11,6 +11,8 @@ export interface Project {
   readonly ci: readonly string[];
   /** If set, `agentq.json` has only this check, and `init` does not run. */
   readonly verify?: string;
+  /** If set, the project has no settings, and each task brings the steps of its CI as `--verify-cmd`. */
+  readonly hasOnlyOwnCheck?: boolean;
   /** Makes the `.venv` of the agent's clone, which the agent activates. */
   readonly ownEnvironment?: string;
   /** Each gets a number that no earlier change has had. */
@@ -189,6 +191,23 @@ export const PROJECTS = {
   "uv with a path dependency": uvWithPath,
   "uv with a path dependency and only verify": { ...uvWithPath, verify: "uv run pytest" },
   "plain npm": plainNpm,
+  "npm with only --verify-cmd": {
+    ...NPM,
+    ci: ["npm install", "node a.test.js"],
+    hasOnlyOwnCheck: true,
+    files: {
+      "package.json": topManifest({ postinstall: "sh patch.sh" }),
+      "patch.sh": "echo 'module.exports = 0' >node_modules/outside/patch.js\n",
+      ...scriptTest("outside/patch", 0),
+    },
+    changes: {
+      "edit the patch and its test": (n) => ({
+        "patch.sh": `echo 'module.exports = ${n}' >node_modules/outside/patch.js\n`,
+        ...scriptTest("outside/patch", n),
+      }),
+      "drop a patch that is in use": () => ({ "patch.sh": "" }),
+    },
+  },
   "npm with an install script": {
     ...NPM,
     files: {

@@ -1,4 +1,4 @@
-/** With the unedited settings of `init`, or with only `verify`, a change lands exactly if the project's CI passes on a fresh clone. */
+/** With the unedited settings of `init`, or with only `verify` or `--verify-cmd`, a change lands exactly if the project's CI passes on a fresh clone. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
@@ -39,15 +39,17 @@ function failureInFreshClone({ dir }: Agent, { ci }: Project): Promise<string | 
 for (const [name, project] of Object.entries<Project>(PROJECTS)) {
   scenario(`${name} gets the verdicts of a fresh clone`, async () => {
     const agent = await agentIn(project);
-    const { verify, ownEnvironment } = project;
+    const { verify, ownEnvironment, hasOnlyOwnCheck, ci } = project;
+    const ownCheck = hasOnlyOwnCheck ? ["--verify-cmd", ci.join(" && ")] : [];
     if (ownEnvironment) {
       assert.equal(await failureOf(ownEnvironment, agent.dir), null);
       agent.env.PATH = `${agent.dir}/.venv/bin:${agent.env.PATH}`;
     }
     if (verify) write(agent.dir, "agentq.json", JSON.stringify({ verify }));
+    else if (hasOnlyOwnCheck) write(agent.dir, "first-change.txt", "");
     else await runJson(agent, ["init"]);
-    await runJson(agent, ["submit", "-m", "Set up agentq"]);
-    await runJson(agent, ["warm"]);
+    await runJson(agent, ["submit", "-m", "Set up agentq", ...ownCheck]);
+    if (!hasOnlyOwnCheck) await runJson(agent, ["warm"]);
     const verdicts = new Set<string>();
     for (const [index, change] of changesOf(project).entries()) {
       const title = `${index + 1}: ${change}`;
@@ -56,7 +58,7 @@ for (const [name, project] of Object.entries<Project>(PROJECTS)) {
       // As when it lands a colleague's task, the clone lacks the change.
       const candidate = ownEnvironment ? ["--candidate", git(agent.dir, "rev-parse", "HEAD")] : [];
       if (ownEnvironment) git(agent.dir, "reset", "-q", "--hard", "HEAD~");
-      const { json, stdout } = await run(agent, ["submit", "--json", ...candidate]);
+      const { json, stdout } = await run(agent, ["submit", "--json", ...candidate, ...ownCheck]);
       const expected = failure === null ? "landed" : "refused";
       assert.equal(json.outcome, expected, `${title}\n${failure ?? stdout}`);
       verdicts.add(expected);
