@@ -148,6 +148,11 @@ export const LANDING_ERRORS = {
     hint: "Another change has this key. Give different work a key of its own.",
     exit: 1,
   },
+  "check-not-run": {
+    hint:
+      "An earlier ticket has this change, without that check. Replace it, or run the check yourself.",
+    exit: 1,
+  },
   "task-taken": {
     ...hintOf(
       advice`Another agent has the task. Your edits are kept. To go on, run ${command("wait")}`,

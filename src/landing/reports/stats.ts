@@ -37,6 +37,7 @@ export function createTally(): Tally {
   let [tickets, landed, runs, ticketsWithRuns] = [0, 0, 0, 0];
   const withdrawn = new Map<string, number>();
   let replaced = 0;
+  let failedInBatch = 0;
   let [from, to] = [Infinity, -Infinity];
   let [first, last] = [Infinity, -Infinity];
   return {
@@ -66,6 +67,7 @@ export function createTally(): Tally {
         flakyTests.set(clipped(command), tests);
         for (const name of agentq?.flakyTests ?? []) increment(tests, name);
       }
+      if (agentq?.failedInBatch) failedInBatch++;
       for (const machine of new Set(agentq?.unfit)) increment(unfit, machine);
       // Version 0.1 does not count runs, and made one for a ticket. Of weave nothing is known.
       if (agentq) {
@@ -118,6 +120,7 @@ export function createTally(): Tally {
         }));
         return { command, count, ...(tests.length > 0 && { tests }) };
       }),
+      ...(failedInBatch > 0 && { failedInBatch }),
       ...costsOf(attempts, firstSubmits),
       ...(unfit.size > 0 &&
         { unfitMachines: mostFrequent(unfit).map(([machine, count]) => ({ machine, count })) }),

@@ -97,3 +97,23 @@ scenario("a check of the last commit's message runs for each ticket", async () =
   assert.deepEqual(await landTogether(made, ["a", "b", "c"]), ["a", "b", "c"]);
   assert.equal(made.runs(), 3);
 });
+
+/** The command hides from agentq that it reads the last message, as a script does. */
+const LAST_TITLE = "g=git; $g log -1 --format=%s";
+
+for (const retries of [0, 1]) {
+  scenario(`with ${retries} retries, a batch hides no message, and blames none`, async () => {
+    const made = team(`${LAST_TITLE} | grep -Eqx 'Add (a|c|d)'`, { ...BATCHES, retries });
+    for (const name of ["a", "bad", "c", "d"]) {
+      const agent = makeAgent(made.origin);
+      write(agent.dir, name, "1\n");
+      await run(agent, ["submit", "-m", `Add ${name}`, "--no-wait"]);
+    }
+    await run(made.agent, ["land"]);
+    const titles = git(made.origin.dir, "log", "--format=%s", `${made.origin.initial}..main`);
+    assert.deepEqual(titles.split("\n"), ["Add d", "Add c", "Add a"]);
+    const stats = await runJson(made.agent, ["stats"]);
+    assert.deepEqual([stats.flaky, stats.failedInBatch > 0], [[], true]);
+    assert.match((await run(made.agent, ["stats"])).stdout, /"batch": 1/);
+  });
+}

@@ -131,7 +131,9 @@ story("a sandbox that ends with the submit keeps its installation", async (world
   needs("namespaces");
   const { ada, server, titles } = world;
   const log = join(tempDir(), "installs");
-  await ada(`sed -i '1a "setup": {"run": "echo >> ${log}", "inputs": ["Makefile"]},' agentq.json; git commit -qam Setup; git push`);
+  await ada(
+    `sed -i '1a "setup": {"run": "echo >> ${log}", "inputs": ["Makefile"]},' agentq.json; git commit -qam Setup; git push`,
+  );
   await ada("agentq warm");
   server.intercept = async (exchange) => {
     if (isPush(exchange)) await new Promise((resolve) => setTimeout(resolve, 1500));
@@ -156,7 +158,9 @@ story("a reopen whose push fails leaves the worktree as it was", async (world) =
 
 story("an install waits for the answer to the push", async ({ ada, server, titles }) => {
   const log = join(tempDir(), "installs");
-  await ada(`sed -i '1a "setup": {"run": "echo >> ${log}", "inputs": ["Makefile"]},' agentq.json; git commit -qam Setup; git push`);
+  await ada(
+    `sed -i '1a "setup": {"run": "echo >> ${log}", "inputs": ["Makefile"]},' agentq.json; git commit -qam Setup; git push`,
+  );
   let hasInstalledAtPush;
   server.intercept = async (exchange) => {
     if (!isPush(exchange) || hasInstalledAtPush !== undefined) return false;

@@ -185,15 +185,6 @@ scenario("land warns of a failed delivery, and the next land delivers and lands 
   assert.deepEqual([landed.ticket, landed.landed], [0, candidate]);
 });
 
-scenario("resubmitting with a new --verify-cmd warns that the ticket is unchanged", async () => {
-  const agent = makeAgent(makeOrigin());
-  agentCommit(agent, { "a.txt": "a\n" });
-  await runJson(agent, ["submit", "--no-wait"]);
-  const again = await runJson(agent, ["submit", "--no-wait", "--verify-cmd", "false"]);
-  assert.equal(again.warnings.length, 1);
-  assert.match(again.warnings[0], /ticket 0 was submitted without this --verify-cmd/);
-});
-
 scenario("flush --drop removes an offline submission, but not one that has a ticket", async () => {
   const origin = makeOrigin();
   const agent = makeAgent(origin);

@@ -30,6 +30,8 @@ const verdictSchema = z.object({
   hasPortError: flag,
   /** The log misses a file that only the clone has. See withheld-files.ts. */
   lacksIgnoredFile: flag,
+  /** The check may have objected to the message of a batch's commit. See batch-message.ts. */
+  mayBeOfBatch: flag,
   /** The `setup` failed, so the check that `failed` names never ran. */
   isSetupFailure: flag,
   /** The command passed, but changed generated files. */

@@ -11,23 +11,13 @@ import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { fsPath } from "../../../platform/fs/path-bytes.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { fileOfCheck } from "../checkouts/check-repository.ts";
+import { recordsReads, setMark, wasRead } from "./access-times.ts";
 import type { Job } from "./job.ts";
 import { quietly } from "../../../platform/quietly.ts";
 import type { Redact } from "./output.ts";
 import type { Check, Reads } from "./types.ts";
 
 export const DOCUMENT_ENDINGS: readonly string[] = [".md", ".mdx", ".rst", ".adoc"];
-
-/** Seconds since 1970. Linux and macOS record a read if the access time is older than the last change. */
-const LONG_AGO = 1e9;
-
-const setMark = (file: fs.PathLike): void => fs.lutimesSync(file, LONG_AGO, Date.now() / 1000);
-const wasRead = (stat: fs.Stats): boolean => stat.atimeMs !== LONG_AGO * 1000;
-
-function recordsReads(file: string): boolean {
-  const isProbed = quietly(() => setMark(file)) && quietly(() => fs.readFileSync(file));
-  return isProbed && wasRead(fs.lstatSync(file));
-}
 
 export interface ReadWatch {
   readonly reads: readonly Reads[];

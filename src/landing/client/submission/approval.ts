@@ -85,7 +85,7 @@ export async function waitingApproval(
   if ((await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket)) return null;
   await refreshTasks(tasksOf(context), session, signal);
   context.progress.line(describeApproval(ownTaskNumber(context, queue, ticket), decision));
-  ignoredOptions(await ticketEntry(context, session, ticket), request)
+  ignoredOptions(await ticketEntry(context, session, ticket), { ...request, verifyCmd: null })
     .forEach(warn);
   return { session, ticket, outbox, records: [] };
 }

@@ -6,6 +6,9 @@
  *      └── each refused site has landed, or its refusal is old ──┘
  *
  * A refusal is only text, so a freeze looks like a missing permission. One ticket's refusals therefore lapse soon.
+ *
+ * `land` may be the only process that can move the branch, and then no refusal need ever come. So it always counts
+ * only the sites that have landed.
  */
 import type { Restriction } from "../../queue/chain/message-schemas.ts";
 import { type Fact, siteOf } from "./facts.ts";
@@ -48,6 +51,9 @@ export function afterRefusal(
   };
 }
 
+export const withLander = (landers: readonly string[], site: string): string[] =>
+  [...new Set([site, ...landers])].slice(0, MAX_SITES);
+
 export function afterLanding(
   restriction: Restriction | undefined,
   site: string,
@@ -56,15 +62,17 @@ export function afterLanding(
   return restriction && inForce({
     ...restriction,
     refused: restriction.refused.filter((one) => one.site !== site),
-    landers: [...new Set([site, ...restriction.landers])].slice(0, MAX_SITES),
+    landers: withLander(restriction.landers, site),
   }, moment);
 }
 
-/** The runs that count. Claims and failures go with the passes, or this machine would wait for a pass that it ignores. */
+/**
+ * The runs that count. Claims and failures go with the passes, or this machine would wait for a pass that it ignores.
+ * @param landers the other sites whose runs count. Default: all.
+ */
 export function countedRuns(
   runs: readonly Fact[],
-  restriction: Restriction | undefined,
+  landers: readonly string[] | undefined,
 ): readonly Fact[] {
-  if (restriction === undefined) return runs;
-  return runs.filter((run) => run.local || restriction.landers.includes(siteOf(run)));
+  return landers ? runs.filter((run) => run.local || landers.includes(siteOf(run))) : runs;
 }

@@ -72,8 +72,9 @@ export function loneFailureOf(train: Train, tip: Oid | null): LoneFailure | null
   if (car === undefined || car.base !== tip) return null;
   const run = failureOf(train, car.number)?.run;
   if (run?.subject.last !== car.number) return null;
-  // A busy port or a failed install is seldom the ticket's fault.
-  return run.verdict?.hasPortError || run.verdict?.isSetupFailure ? null : { car, run };
+  // These are seldom the ticket's fault.
+  const { hasPortError, isSetupFailure, mayBeOfBatch } = run.verdict ?? {};
+  return hasPortError || isSetupFailure || mayBeOfBatch ? null : { car, run };
 }
 
 export const excerptOf = (report: string): string =>

@@ -1,6 +1,6 @@
 /**
  * In a run of several tickets, `HEAD` is a commit that changes the files of them all, so whatever looks at the last commit
- * sees every ticket. It has the author and the message of the last ticket's commit, and is never published.
+ * sees every ticket. It has the author of the last ticket's commit, and is never published.
  *
  * It is a merge only if that commit is one, because `git show` and `git diff-tree` list no files for a merge. Otherwise its
  * parent has the files of the base, and the tickets' commits stay in the history for checks of their messages.
@@ -11,6 +11,7 @@
 import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
 import { hashObject } from "../../../git/objects/oid.ts";
 import type { Oid } from "../../../git/types.ts";
+import { BATCH_MESSAGE } from "../../checks/runs/batch-message.ts";
 import type { CheckoutRequest } from "../../checks/runs/runner.ts";
 import type { WorkingObjects } from "../../queue/objects/working-objects.ts";
 
@@ -21,9 +22,14 @@ export function headOfRun(objects: WorkingObjects, request: CheckoutRequest): Oi
   const read = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
   const last = read(commit);
   if (last.parents[0] === base) return commit;
-  const headers = last.headers.filter(({ name }) => name === "encoding");
   function write(tree: Oid, parents: Oid[]): Oid {
-    const data = serializeCommit({ ...last, tree, parents, headers });
+    const data = serializeCommit({
+      ...last,
+      tree,
+      parents,
+      headers: [],
+      message: `${BATCH_MESSAGE}\n`,
+    });
     const oid = hashObject("commit", data, objects.format);
     objects.keep([{ oid, type: "commit", data }]);
     return oid;

@@ -36,6 +36,8 @@ export interface Control {
   readonly refusals: Refusals | null;
   /** Set while the origin is known to let only some machines move the branch. */
   readonly restriction?: Restriction | undefined;
+  /** The sites that have last moved the branch in a parallel queue, newest first. */
+  readonly landers?: readonly string[] | undefined;
   /** How many landers stopped responding while this ticket was next. */
   readonly deaths: { readonly ticket: number; readonly count: number } | null;
   /** The holder's lease ttl in milliseconds. */
@@ -102,6 +104,7 @@ export async function readControl(
         failures: ours.failures ?? null,
         refusals: ours.refusals ?? null,
         ...(ours.restriction && { restriction: ours.restriction }),
+        ...(ours.landers && { landers: ours.landers }),
         deaths: ours.deaths ?? null,
         ...(at === head && ours.ttl !== undefined && { ttl: ours.ttl }),
         ...(ours.running && { running: ours.running }),
@@ -158,6 +161,7 @@ export function lockCommit(
       failures: entry.control.failures ? { ...entry.control.failures } : null,
       ...(entry.control.refusals && { refusals: { ...entry.control.refusals } }),
       ...(entry.control.restriction && { restriction: entry.control.restriction }),
+      ...(entry.control.landers && { landers: [...entry.control.landers] }),
       deaths: entry.control.deaths ? { ...entry.control.deaths } : null,
       ...(entry.holder !== null && entry.control.ttl && { ttl: Math.ceil(entry.control.ttl) }),
       ...(entry.control.running && { running: entry.control.running }),

@@ -105,3 +105,21 @@ test("a watching lander checks every ticket of a crowd that may not land", async
 test("a crowd that may land needs one run for each ticket, although a refusal is on record", async () => {
   assert.ok((await crowdAfterRefusal(true)).runs <= 6);
 });
+
+test("land takes a machine's word only once that machine has landed", async () => {
+  const fleet = createFleet(1, SETTINGS);
+  const [agent, lander] = [fleet.machine("agent"), fleet.machine("lander")];
+  /** The agent posts its pass, but its publications never arrive. */
+  async function checkedBy(file) {
+    const ticket = await fleet.run(fleet.submit("agent", file));
+    fleet.fake.interference.push = (updates) =>
+      updates.some(({ ref }) => ref === BRANCH) ? "lost-request" : "none";
+    await assert.rejects(fleet.run(fleet.wait("agent", agent, ticket)), { code: "push-unknown" });
+    fleet.fake.interference.push = () => "none";
+    await fleet.run(fleet.land("lander", lander));
+    return (await fleet.chain("done")).at(-1).message.agentq.run.machine;
+  }
+  assert.equal(await checkedBy("a"), "lander");
+  await fleet.run(fleet.wait("agent", agent, await fleet.run(fleet.submit("agent", "b"))));
+  assert.equal(await checkedBy("c"), "agent");
+});

@@ -6,6 +6,7 @@ import type { Outbox } from "../../../clone/outbox/submissions.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import type { SubmitRequest } from "../../../clone/enqueue/submit-request.ts";
 import type { Call } from "../../call/options.ts";
+import { assertHasCheck } from "../asked-check.ts";
 import { earlierResult } from "./results.ts";
 import { type LandingSession, placeOfQueue } from "../../call/session.ts";
 import { remember, report } from "./finished.ts";
@@ -23,6 +24,7 @@ export async function reportEarlier(
   const result = await earlierResult(context, session, candidate);
   if (!result?.message.landed) return null;
   const { ticket } = result.message;
+  await assertHasCheck(context, session, ticket, request);
   const place = placeOfQueue(context, queue);
   const records = (await outbox.list({ candidate })).filter((one) => isSame(one, place));
   context.progress.line(
