@@ -3,12 +3,15 @@
  *
  * SQLite and Redis store a message in OpenViking's envelope, so that each program can read the other's messages:
  * `{"id","data","timestamp"}`. `timestamp` is in Unix seconds. `data` is a string if the payload is UTF-8 text, and
- * otherwise an array of byte values, which is up to five times larger.
+ * otherwise an array of byte values, which is up to five times larger. agentq adds the stamp as `agentq_token` and
+ * `agentq_retries`, which other programs ignore.
  */
 import { Buffer } from "node:buffer";
 import * as z from "zod/mini";
 import { AgentqError } from "../errors.ts";
 import { textOf } from "../platform/utf8.ts";
+import type { Stamp } from "./contract.ts";
+import { stampOf } from "./stamp.ts";
 
 /** Encodes text as UTF-8. Throws `payload-invalid` for lone surrogates, which cannot be encoded. */
 export function bytesOf(text: string): Uint8Array {
@@ -42,12 +45,22 @@ export const MAX_BINARY_BYTES = MAX_ENVELOPE_BYTES / 4;
 const CHUNK = 64 * 1024;
 
 /** The envelope of a message, as a JSON text. `at` is Unix milliseconds. Throws `limit-exceeded`. */
-export function encodeEnvelope(id: string, data: Uint8Array, at: number): string {
+export function encodeEnvelope(
+  id: string,
+  data: Uint8Array,
+  at: number,
+  stamp: Stamp = {},
+): string {
   // Do not decode data that is too large in any form, because it may not fit in a string.
   const text = data.length > MAX_ENVELOPE_BYTES ? null : textOf(data);
   if (text === null && data.length > MAX_BINARY_BYTES) throw tooLarge(id, data);
   const body = text === null ? byteArray(data) : quotedText(id, data, text);
-  return `{"id":${JSON.stringify(id)},"data":${body},"timestamp":${Math.floor(at / 1000)}}`;
+  const rest = JSON.stringify({
+    timestamp: Math.floor(at / 1000),
+    agentq_token: stamp.token,
+    agentq_retries: stamp.manualRetries,
+  });
+  return `{"id":${JSON.stringify(id)},"data":${body},${rest.slice(1)}`;
 }
 
 function quotedText(id: string, data: Uint8Array, text: string): string {
@@ -86,12 +99,14 @@ function tooLarge(id: string, data: Uint8Array): AgentqError {
 }
 
 /** What an envelope holds, or why it can't be read. */
-export type Decoded = { readonly data: Uint8Array } | { readonly problem: string };
+export type Decoded = Stamp & { readonly data: Uint8Array } | { readonly problem: string };
 
 /** The array's items are checked while they are copied, because there can be 64 million of them. */
 const envelopeSchema = z.object({
   id: z.string(),
   data: z.union([z.string(), z.instanceof(Array)]),
+  agentq_token: z.catch(z.optional(z.string().check(z.regex(/^[0-9a-f]{32}$/))), undefined),
+  agentq_retries: z.catch(z.optional(z.int().check(z.gte(0))), undefined),
 });
 
 /** Decodes an envelope, which any program may have written. Never throws. */
@@ -105,11 +120,13 @@ export function decodeEnvelope(raw: Uint8Array | string | null): Decoded {
   } catch {
     return { problem: "the payload is not JSON" };
   }
-  const data = envelopeSchema.safeParse(json).data?.data;
-  if (data === undefined) return { problem: "the payload lacks id or data" };
+  const envelope = envelopeSchema.safeParse(json).data;
+  if (envelope === undefined) return { problem: "the payload lacks id or data" };
+  const { data } = envelope;
+  const stamp = stampOf({ token: envelope.agentq_token, manualRetries: envelope.agentq_retries });
   if (typeof data === "string") {
     if (!data.isWellFormed()) return { problem: "the payload's data holds a lone surrogate" };
-    return { data: Buffer.from(data, "utf8") };
+    return { data: Buffer.from(data, "utf8"), ...stamp };
   }
   const bytes = Buffer.alloc(data.length);
   for (let i = 0; i < data.length; i++) {
@@ -119,5 +136,5 @@ export function decodeEnvelope(raw: Uint8Array | string | null): Decoded {
     }
     bytes[i] = byte as number;
   }
-  return { data: bytes };
+  return { data: bytes, ...stamp };
 }

@@ -4,6 +4,12 @@ import { assertId, assertQueueName } from "./names.ts";
 import { getSlot, type StoreState } from "./state/state.ts";
 import type { Claim, Json, MessageInfo, Receipt, Reference, Revision } from "./types.ts";
 
+/**
+ * What the retry of a dead letter adds to its `deliveries`, which then holds both counts. A field of its own would make
+ * the state unreadable for 0.17.
+ */
+export const RETRY_STEP = 1_000_000_000;
+
 export function makeReceipt(
   storeId: string,
   queue: string,
@@ -55,6 +61,7 @@ export function makeClaim(
 ): Claim {
   const bytes = payload instanceof AgentqError ? null : payload;
   const unreadable = payload instanceof AgentqError ? payload : null;
+  const { deliveries = 0 } = reference;
   const text = (): string => {
     if (bytes === null) throw unreadable;
     try {
@@ -66,7 +73,8 @@ export function makeClaim(
   return {
     receipt,
     attempts: reference.attempts,
-    deliveries: reference.deliveries ?? 0,
+    deliveries: deliveries % RETRY_STEP,
+    retries: Math.floor(deliveries / RETRY_STEP),
     encoding: reference.encoding ?? null,
     owner: reference.owner ?? null,
     bytes,

@@ -3,11 +3,16 @@
  * message that returns to its old position goes into `returned`, which stays short. All others are appended to `fresh`.
  */
 import { Buffer } from "node:buffer";
-import type { DeadLetter } from "../contract.ts";
+import type { DeadLetter, Stamp } from "../contract.ts";
+import { stampOf } from "../stamp.ts";
 
-export interface Entry {
+/** The part of a message that does not change while it is in the queue. */
+export interface Content extends Stamp {
   readonly id: string;
   readonly data: Uint8Array;
+}
+
+export interface Entry extends Content {
   seq: number;
   attempts: number;
   gone: boolean;
@@ -67,16 +72,17 @@ export function empty(queue: Queue): void {
 /** Adds a message to the back of the queue, replacing any pending message with the same id. */
 export function append(
   queue: Queue,
-  id: string,
-  data: Uint8Array,
+  content: Content,
   attempts: number,
   dueAt: number | null = null,
 ): void {
+  const { id, data } = content;
   const replaced = queue.pending.get(id);
   if (replaced) replaced.gone = true;
   const entry: Entry = {
     id,
     data,
+    ...stampOf(content),
     seq: nextNumber(),
     attempts,
     gone: false,
@@ -100,8 +106,8 @@ function countDue({ delayed = [] }: Queue, time: number): number {
 
 /** Moves the due messages to the back of the queue. */
 export function promoteDue(queue: Queue, now: number): void {
-  for (const { id, data, attempts, gone } of queue.delayed?.splice(0, countDue(queue, now)) ?? []) {
-    if (!gone) append(queue, id, data, attempts);
+  for (const entry of queue.delayed?.splice(0, countDue(queue, now)) ?? []) {
+    if (!entry.gone) append(queue, entry, entry.attempts);
   }
 }
 

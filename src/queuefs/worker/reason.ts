@@ -69,6 +69,17 @@ export class PauseRequest extends Error {
   override readonly name: string = "PauseRequest";
 }
 
+/** A handler throws this if its job must wait. The message returns after `delayMs`, with its token and its attempts. */
+export class Deferral extends Error {
+  override readonly name: string = "Deferral";
+  readonly delayMs: number;
+
+  constructor(message: string, delayMs: number) {
+    super(message);
+    this.delayMs = delayMs;
+  }
+}
+
 export const isPermanent = (error: unknown): boolean =>
   error instanceof PermanentFailure || error instanceof ProgramFailure && error.isPermanent;
 

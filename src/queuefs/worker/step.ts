@@ -60,12 +60,12 @@ export function createStepper(options: StepperOptions): (free: number) => Promis
   }
 
   /** Starts the jobs of a turn, and returns the queue of each. */
-  function accept({ served, batch }: Part, turn: Turn): ServedQueue[] {
+  function accept({ served, batch }: Part, turn: Turn, begunAt: number): ServedQueue[] {
     const { jobs } = served;
     batch.settled(turn.settlements);
     for (const delivery of turn.deliveries) {
       if (stopping.aborted || options.pause.allowance() === 0) jobs.release(delivery);
-      else jobs.begin(delivery);
+      else jobs.begin(delivery, begunAt);
     }
     return turn.deliveries.map(() => served);
   }
@@ -91,7 +91,7 @@ export function createStepper(options: StepperOptions): (free: number) => Promis
         const asked = { ...request(Math.max(0, count), hasEndings(part)), onUnreadable };
         const turn = await backend.settleAndDequeue(queue, endings, asked);
         outage.over();
-        taken = taken.concat(accept(part, turn));
+        taken = taken.concat(accept(part, turn, begunAt));
         count -= turn.deliveries.length;
       } catch (error) {
         count = 0;
@@ -109,7 +109,7 @@ export function createStepper(options: StepperOptions): (free: number) => Promis
     try {
       const turns = await multiQueue!.settleAndDequeue(parts, request(count, settles));
       outage.over();
-      return parts.flatMap((part, i) => accept(part, turns[i]!));
+      return parts.flatMap((part, i) => accept(part, turns[i]!, begunAt));
     } catch (error) {
       if (isStop(error)) return [];
       if (!settles) throw error;

@@ -1,6 +1,6 @@
 /** Lists, shows, retries and prunes dead letters. */
 import { AgentqError } from "../../errors.ts";
-import { makeClaim, makeReceipt } from "../claims.ts";
+import { makeClaim, makeReceipt, RETRY_STEP } from "../claims.ts";
 import { readPayload, readState } from "../inspect.ts";
 import { type FailedRecord, getSlot, setFailed, setSlot, type StoreState } from "../state/state.ts";
 import {
@@ -87,6 +87,7 @@ export async function retryFailed(
       }
       const reference = {
         ...toReference(record, revision),
+        deliveries: (record.deliveries ?? 0) + RETRY_STEP,
         ...(ordinal === 0 ? {} : { ordinal }),
       };
       transaction.change("bounded");

@@ -11,7 +11,7 @@ const NEWER_FORMAT = z.object({ v: z.int().check(z.gt(FORMAT_VERSION)) });
 
 /** The commits of one push. Each is the parent of the next. */
 export interface CommitWriter extends ObjectReader {
-  add(document: object): Oid;
+  add(document: object, authorName?: string): Oid;
   /** Gives the next commit no parent. */
   dropHistory(): void;
 }
@@ -28,7 +28,7 @@ export function createCommitWriter(
   }]]);
   const base = parent;
   if (base && parentCommit) objects.set(base, { type: "commit", data: parentCommit });
-  const author = `agentq <agentq@localhost> ${Math.floor(Date.now() / 1000)} +0000`;
+  const signature = `<agentq@localhost> ${Math.floor(Date.now() / 1000)} +0000`;
   const read = (oid: Oid): RawObject => {
     const object = objects.get(oid);
     if (object) return object;
@@ -46,12 +46,12 @@ export function createCommitWriter(
       // The server would store a new copy of a delta's base, which would protect the old history from `git gc`.
       if (base) objects.delete(base);
     },
-    add(document) {
+    add(document, authorName = "agentq") {
       const data = serializeCommit({
         tree: format.emptyTree,
         parents: parent === null ? [] : [parent],
-        author,
-        committer: author,
+        author: `${authorName} ${signature}`,
+        committer: `agentq ${signature}`,
         message: `${JSON.stringify(document)}\n`,
       });
       parent = hashObject("commit", data, format);
@@ -59,17 +59,6 @@ export function createCommitWriter(
       return parent;
     },
   };
-}
-
-/** Reads the documents of these commits in one request. @throws `backend-corrupt`, `backend-unsupported`, `backend-busy` */
-export async function readDocuments<T>(
-  origin: Origin,
-  oids: readonly Oid[],
-  schema: z.ZodMiniType<T>,
-  signal?: AbortSignal,
-): Promise<T[]> {
-  const commits = await readCommits(origin, oids, signal);
-  return commits.map((commit, index) => parseDocument(commit, oids[index]!, schema));
 }
 
 /** Reads these commits in one request. @throws `backend-busy` */

@@ -19,7 +19,7 @@ export function toQueues(stored: readonly StoredQueue[]): Map<string, Queue> {
     const queue = newQueue();
     for (const { id, payload, attempts, dueAt, claim } of messages) {
       const data = toPointer(payload);
-      if (claim === undefined) append(queue, id, data, attempts, dueAt);
+      if (claim === undefined) append(queue, { id, data }, attempts, dueAt);
       else {
         const entry = { id, data, attempts, seq: nextNumber(), gone: true };
         queue.processing.set(id, { ...claim, entry, grantedBoot: 0 });

@@ -3,23 +3,45 @@ import { Buffer } from "node:buffer";
 import { createHash } from "node:crypto";
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
+import type { Oid, Origin } from "../../../git/types.ts";
 import { textOf } from "../../../platform/utf8.ts";
-import type { NewMessage } from "../../contract.ts";
+import type { NewMessage, Stamp } from "../../contract.ts";
+import { stampOf } from "../../stamp.ts";
+import { type CommitWriter, parseDocument, readCommits } from "./commits.ts";
 
-export type Payload = { readonly text: string } | { readonly base64: string };
+export interface Payload extends Stamp {
+  readonly data: Uint8Array;
+}
 
-export const PAYLOAD: z.ZodMiniType<Payload> = z.union([
+const PAYLOAD = z.union([
   z.strictObject({ text: z.string() }),
   z.strictObject({ base64: z.base64() }),
 ]);
 
-export function encodePayload(data: Uint8Array): Payload {
+/** The stamp is in the author's name, as `agentq TOKEN RETRIES`, because 0.17 refuses a document with another field. */
+const STAMPED_AUTHOR = /^agentq (?:([0-9a-f]{32})|none) (\d{1,15}) </;
+
+export function writePayload(commits: CommitWriter, payload: Payload): Oid {
+  const { data, token = "none", manualRetries = 0 } = payload;
   const text = textOf(data);
-  return text === null ? { base64: Buffer.from(data).toString("base64") } : { text };
+  const document = text === null ? { base64: Buffer.from(data).toString("base64") } : { text };
+  return commits.add(document, `agentq ${token} ${manualRetries}`);
 }
 
-export function decodePayload(payload: Payload): Buffer {
-  return "text" in payload ? Buffer.from(payload.text) : Buffer.from(payload.base64, "base64");
+/** Reads these payloads in one request. @throws `backend-corrupt`, `backend-unsupported`, `backend-busy` */
+export async function readPayloads(
+  origin: Origin,
+  oids: readonly Oid[],
+  signal?: AbortSignal,
+): Promise<Payload[]> {
+  const commits = await readCommits(origin, oids, signal);
+  return commits.map((commit, index) => {
+    const stored = parseDocument(commit, oids[index]!, PAYLOAD);
+    const data = "text" in stored ? Buffer.from(stored.text) : Buffer.from(stored.base64, "base64");
+    const [, token, retries = 0] = STAMPED_AUTHOR.exec(parseCommit(commit).author) ?? [];
+    return { data, ...stampOf({ token, manualRetries: Number(retries) }) };
+  });
 }
 
 /**

@@ -2,8 +2,7 @@
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import type { Origin } from "../../../git/types.ts";
 import type { Transact } from "./chain.ts";
-import { readDocuments } from "./commits.ts";
-import { PAYLOAD } from "./payloads.ts";
+import { readPayloads, writePayload } from "./payloads.ts";
 
 /** Returns the number of old payloads. @throws `purge-refused` */
 export function purgeHistory(
@@ -17,14 +16,11 @@ export function purgeHistory(
     const kept = queues.flatMap(({ messages, failed }) => [...messages, ...failed]);
     const result = contents.payloads - kept.length;
     if (!apply || result === 0) return { contents, result };
-    const payloads = await readDocuments(
-      origin,
-      kept.map(({ payload }) => payload),
-      PAYLOAD,
-      signal,
-    );
+    const payloads = await readPayloads(origin, kept.map(({ payload }) => payload), signal);
     commits.dropHistory();
-    for (const [index, message] of kept.entries()) message.payload = commits.add(payloads[index]!);
+    for (const [index, message] of kept.entries()) {
+      message.payload = writePayload(commits, payloads[index]!);
+    }
     return { contents: { payloads: kept.length, queues }, result };
   }, signal).catch((cause) => {
     if (!isAgentqError(cause, "backend-denied")) throw cause;

@@ -1,5 +1,7 @@
 /** Lists, shows, retries and deletes dead letters in Redis. */
 import type { DeadLetter, QueueBackend } from "../../contract.ts";
+import { encodeEnvelope } from "../../payload.ts";
+import { retriedStamp } from "../../stamp.ts";
 import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
 import type { Argument } from "./call.ts";
 import type { Reply } from "./connection.ts";
@@ -42,13 +44,16 @@ export function redisDeadLetters(
       return letter;
     },
     retry: async (queue, failedIds) => {
-      const found: { letter: DeadLetter; bytes: Argument }[] = [];
+      const found: { letter: DeadLetter; bytes: Argument; envelope: string }[] = [];
       for (const failedId of new Set(failedIds)) {
         const { bytes, ...letter } = await show(queue, failedId);
         if (letter.data === null) throw unreadable(queue, failedId);
-        found.push({ letter, bytes });
+        const envelope = encodeEnvelope(letter.id, letter.data, Date.now(), retriedStamp(letter));
+        found.push({ letter, bytes, envelope });
       }
-      const args = found.flatMap(({ letter, bytes }) => [letter.failedId, letter.id, bytes]);
+      const args = found.flatMap((
+        { letter, bytes, envelope },
+      ) => [letter.failedId, letter.id, bytes, envelope]);
       const [problem, failedId] = await run(letters.FAILED_RETRY, queue, args) as Reply[];
       if (problem === undefined) return found.map(({ letter }) => letter.id);
       if (text(problem) === "gone") throw noDeadLetter(queue, text(failedId));

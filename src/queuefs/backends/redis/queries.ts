@@ -114,7 +114,7 @@ export function redisReading(
         const message: UnackedMessage = {
           id: text(id),
           state: text(state) === "pending" ? "pending" : "processing",
-          data: "data" in decoded ? decoded.data : null,
+          ...("data" in decoded ? decoded : { data: null }),
           ...(dueAt > 0 && { dueAt }),
         };
         return { message, order: Number(text(order)) };

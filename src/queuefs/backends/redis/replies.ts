@@ -29,7 +29,7 @@ export function read(
       ? { problem: foreignPayload(payload) }
       : decodeEnvelope(payload as Uint8Array | null);
     if ("data" in decoded) {
-      deliveries.push(toMessage({ id, data: decoded.data, lease, attempts: Number(attempts) }));
+      deliveries.push(toMessage({ id, ...decoded, lease, attempts: Number(attempts) }));
     } else unreadable.push({ receipt: { id, lease }, problem: decoded.problem });
   }
   return { deliveries, unreadable };
@@ -61,7 +61,7 @@ export function deadLetter(queue: string, [name, facts, payload, score]: Reply[]
     queue,
     ...known,
     failedAt: score === null ? null : Math.floor(Number(text(score)) / 1000),
-    data: readable ? decoded.data : null,
+    ...(readable ? decoded : { data: null }),
     raw: readable || raw === null ? null : textOf(raw) ?? new TextDecoder().decode(raw),
   };
 }

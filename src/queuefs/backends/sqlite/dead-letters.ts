@@ -4,6 +4,7 @@ import { textOf } from "../../../platform/utf8.ts";
 import { freeFailedId } from "../../../store/names.ts";
 import type { DeadLetter } from "../../contract.ts";
 import { decodeEnvelope, encodeEnvelope } from "../../payload.ts";
+import { retriedStamp } from "../../stamp.ts";
 import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
 import type { Database } from "./database.ts";
 
@@ -70,10 +71,11 @@ export function retryFailed(
         "SELECT max(status <> 'processing' OR agentq_due IS NOT NULL) AS pending FROM queue_messages WHERE queue_name = ?1 AND message_id = ?2",
       ).get(queue, found.id)!.pending;
       if (pending !== null) throw idInUse(queue, failedId, pending ? "pending" : "processing");
+      const envelope = encodeEnvelope(found.id, found.data, at, retriedStamp(found));
       db.sql(
         `INSERT INTO queue_messages (queue_name, message_id, data, timestamp, status)
          VALUES (?1, ?2, ?3, ?4, 'pending')`,
-      ).run(queue, found.id, encodeEnvelope(found.id, found.data, at), Math.floor(at / 1000));
+      ).run(queue, found.id, envelope, Math.floor(at / 1000));
       db.sql("DELETE FROM agentq_failed WHERE queue_name = ?1 AND failed_id = ?2").run(
         queue,
         failedId,
@@ -114,7 +116,7 @@ function letter(row: Record<string, unknown>): DeadLetter {
     reason: Buffer.from(row.reason as Uint8Array).toString("utf8"),
     attempts: Number(row.attempts),
     failedAt: Number(row.failed_at),
-    data: readable ? decoded.data : null,
+    ...(readable ? decoded : { data: null }),
     raw: readable || raw === null ? null : textOf(raw) ?? new TextDecoder().decode(raw),
   };
 }

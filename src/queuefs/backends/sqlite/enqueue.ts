@@ -3,6 +3,7 @@ import { randomUUID } from "node:crypto";
 import type { NewMessage } from "../../contract.ts";
 import { checkMessageId } from "../../names.ts";
 import { encodeEnvelope } from "../../payload.ts";
+import { newStamp } from "../../stamp.ts";
 import type { Database } from "./database.ts";
 import { requireQueue } from "./queries.ts";
 import { dueAfter } from "../shared.ts";
@@ -41,7 +42,7 @@ export function enqueue(
     return {
       id: name,
       given: id !== undefined,
-      envelope: encodeEnvelope(name, data, at),
+      envelope: encodeEnvelope(name, data, at, newStamp()),
       due: dueAfter(delayMs, at),
     };
   });

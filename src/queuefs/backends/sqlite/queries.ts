@@ -102,7 +102,7 @@ export function messages(db: Database, queue: string): UnackedMessage[] {
       return {
         id: String(row.message_id),
         state: row.waiting ? "pending" as const : "processing" as const,
-        data: "data" in decoded ? decoded.data : null,
+        ...("data" in decoded ? decoded : { data: null }),
         ...(row.agentq_due !== null && { dueAt: Number(row.agentq_due) }),
       };
     });

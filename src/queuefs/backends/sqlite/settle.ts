@@ -29,6 +29,7 @@ export function end(
     return "superseded";
   }
   if (how === "requeue") moveToBack(db, row, 1, dueAfter(ending.delayMs, now()));
+  else if (ending.delayMs) moveToBack(db, row, 0, dueAfter(ending.delayMs, now()));
   else db.sql(RELEASE).run(row, 0);
   return "done";
 }

@@ -78,7 +78,7 @@ function deadLetter({ entry, claim }: ShownFailed): DeadLetter {
     reason: entry.reason,
     attempts: (entry.attempts ?? 0) + 1,
     failedAt: null,
-    data: readable ? decoded.data : null,
+    ...(readable ? decoded : { data: null }),
     raw: readable || claim.bytes === null
       ? null
       : textOf(claim.bytes) ?? new TextDecoder().decode(claim.bytes),

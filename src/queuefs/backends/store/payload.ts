@@ -8,8 +8,10 @@ import { decodePayload } from "../../../store/encoding.ts";
 import type { Claim, PreparedPayload } from "../../../store/mod.ts";
 import { preparedPayload } from "../../../store/payload.ts";
 import { isAgentqError } from "../../../errors.ts";
+import type { Stamp } from "../../contract.ts";
 import type { Decoded } from "../../payload.ts";
 import { asBuffer } from "../../message.ts";
+import { stampOf } from "../../stamp.ts";
 
 export interface StorePayload {
   readonly payload: string | PreparedPayload;
@@ -31,5 +33,10 @@ export function toStorePayload(data: Uint8Array): StorePayload {
 export function fromClaim(claim: Claim): Decoded {
   if (claim.bytes === null) return { problem: claim.unreadable?.message ?? "it can't be read" };
   const decoded = decodePayload(claim.bytes, claim.encoding);
-  return "data" in decoded ? { data: asBuffer(decoded.data) } : decoded;
+  return "data" in decoded ? { data: asBuffer(decoded.data), ...stampOfClaim(claim) } : decoded;
+}
+
+/** The store draws a generation for each enqueue, whoever makes it, so that serves as the token. */
+export function stampOfClaim({ receipt, retries }: Claim): Stamp {
+  return stampOf({ token: receipt.generation, manualRetries: retries });
 }

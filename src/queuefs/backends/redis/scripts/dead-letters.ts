@@ -42,7 +42,8 @@ return { ARGV[2], facts, redis.call('HGET', failed_data, ARGV[2]),
 );
 
 /**
- * Retries all the dead letters or none. ARGV: queue, then for each: name, message id, the payload that was read.
+ * Retries all the dead letters or none. ARGV: queue, then for each: name, message id, the payload that was read, and
+ * the one to enqueue.
  * Returns {} on success, or else {"gone" | "pending" | "processing", name}. A message whose payload exists but is not
  * pending is being processed, by agentq or by a program without leases.
  */
@@ -51,7 +52,7 @@ export const FAILED_RETRY = queueScript(
   `
 masters_word()
 local seen = {}
-for i = 2, #ARGV, 3 do
+for i = 2, #ARGV, 4 do
   local name, id = ARGV[i], ARGV[i + 1]
   if redis.call('HGET', failed_data, name) ~= ARGV[i + 2] then return { 'gone', name } end
   if seen[id] or redis.call('ZSCORE', delayed, id) then return { 'pending', name } end
@@ -64,8 +65,8 @@ for i = 2, #ARGV, 3 do
     return { 'processing', name }
   end
 end
-for i = 2, #ARGV, 3 do
-  put(ARGV[i + 1], ARGV[i + 2])
+for i = 2, #ARGV, 4 do
+  put(ARGV[i + 1], ARGV[i + 3])
   redis.call('HDEL', failed, ARGV[i])
   redis.call('HDEL', failed_data, ARGV[i])
   redis.call('ZREM', failed_order, ARGV[i])

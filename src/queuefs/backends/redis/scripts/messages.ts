@@ -200,7 +200,7 @@ return { outcomes, answer }
 
 /**
  * Like ACK_DEQUEUE, for any ending. Each receipt is preceded by the ending's name ("untried" is a "fail" that counts no
- * attempt) and the reason of a failure, the delay of a requeue in milliseconds, or "".
+ * attempt) and the reason of a failure, a delay in milliseconds, or "".
  * Released messages return to their old positions together.
  */
 export const SETTLE_DEQUEUE = queueScript(
@@ -218,7 +218,9 @@ for j = 6, #ARGV, 5 do
     if r and how == 'fail' then outcome = fail(id, r, ARGV[j + 1], now_ms()) end
     if r and how == 'untried' then outcome = fail(id, r, ARGV[j + 1], now_ms(), 0) end
     if r and how == 'requeue' then outcome = retry_later(id, r, tonumber(ARGV[j + 1]) or 0) end
-    if r and how == 'release' then outcome = give_back(id, r, back, members) end
+    if r and how == 'release' then
+      outcome = postpone(id, r, tonumber(ARGV[j + 1]) or 0) or give_back(id, r, back, members)
+    end
     outcomes[#outcomes + 1] = outcome
   end
 end

@@ -47,6 +47,17 @@ local function retry_later(id, r, ms)
   return 1
 end
 `,
+  postpone: `
+-- Turns a delivery into a delayed message with the same attempts. Returns 1, or nil if it must be given back instead.
+local function postpone(id, r, ms)
+  local payload = ms > 0 and not has_newer(id, r) and not redis.call('ZSCORE', delayed, id) and payload_of(id)
+  if not payload then return nil end
+  masters_word()
+  delay(id, payload, r.attempts, '0', due_after(ms))
+  superseded(id, id .. '|' .. r.owner)
+  return 1
+end
+`,
   drop_retry: `
 -- Removes the id's retry, and keeps a newer generation. Returns whether there was a retry.
 local function drop_retry(id)
