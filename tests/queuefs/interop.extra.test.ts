@@ -249,7 +249,12 @@ describe("an OpenViking Redis keyspace", () => {
     const [id] = await backend.enqueue("Semantic", [{ data: bytes("from here") }]);
     assert.equal(other.dequeue(server, "Semantic", "instance-1"), id);
     const payload = JSON.parse(server.cli("get", `${base}Semantic:msg:${id}`));
-    assert.deepEqual({ ...payload, timestamp: 0 }, { id, data: "from here", timestamp: 0 });
+    assert.deepEqual({ ...payload, timestamp: 0, agentq_token: "" }, {
+      id,
+      data: "from here",
+      timestamp: 0,
+      agentq_token: "",
+    });
     assert.ok(Number.isInteger(payload.timestamp));
     assert.deepEqual(await backend.status("Semantic"), { pending: 0, processing: 1 });
     const keys = server.cli("keys", "*").split("\n");

@@ -10,6 +10,8 @@ import process from "node:process";
 import { describe, test } from "node:test";
 import { AgentqError } from "../../src/errors.ts";
 import { parseRedisUrl } from "../../src/queuefs/backends/redis/address.ts";
+import { refuseEviction } from "../../src/queuefs/backends/redis/scripts/messages.ts";
+import { redisWarnings } from "../../src/queuefs/backends/redis/warnings.ts";
 import { redisBackend } from "../../src/queuefs/backends/redis/backend.ts";
 import type { Delivery } from "../../src/queuefs/contract.ts";
 import { workerOwner } from "../../src/queuefs/owner.ts";
@@ -500,6 +502,31 @@ describe("Redis faults", () => {
       await server.kill();
     },
   );
+
+  test("only the policies that are known to keep messages are allowed", LONG, async () => {
+    const server = await startRedis();
+    for (
+      const [memory, evicts] of [
+        ["maxmemory:9 maxmemory_policy:optimistic-volatile", true],
+        ["maxmemory:0 maxmemory_policy:eviction", true],
+        ["maxmemory_policy:allkeys-lru", true],
+        ["maxmemory:0 maxmemory_policy:allkeys-lru", false],
+        ["maxmemory:9 maxmemory_policy:volatile-ttl", false],
+        ["maxmemory:9 maxmemory_policy:noeviction", false],
+        ["used_memory:9", false],
+      ] as const
+    ) {
+      const info = `# Memory\r\n${memory.replace(" ", "\r\n")}\r\n`;
+      const host =
+        "local redis = { pcall = function() return ARGV[2] end, error_reply = tostring }";
+      const reply = server.cli("eval", host + refuseEviction, "0", "q", info);
+      assert.equal(reply.includes("EVICTS"), evicts, memory);
+      const address = { mode: "cluster", password: null };
+      const warnings = await redisWarnings(address, { info: async () => info });
+      assert.equal(warnings.length, Number(evicts), memory);
+    }
+    await server.kill();
+  });
 
   test(
     "calls to a frozen server time out with backend-outcome-unknown",

@@ -13,9 +13,10 @@ export async function redisWarnings(
     mode === "single" ? isReplicaServer(connection) : false,
     password === null ? null : connection.takesAnyPassword(username ?? "default"),
   ]);
-  const limit = Number(/^maxmemory:(\d+)/m.exec(memory)?.[1] ?? 0);
-  const policy = /^maxmemory_policy:(\S+)/m.exec(memory)?.[1] ?? "";
-  const evicts = limit > 0 && policy.startsWith("allkeys-");
+  const policy = /^maxmemory_policy:(\S+)/m.exec(memory)?.[1] ?? "noeviction";
+  // Only Redis's own policies are known to evict nothing without a limit.
+  const isUnlimited = policy.startsWith("allkeys-") && /^maxmemory:0\s/m.test(memory);
+  const evicts = policy !== "noeviction" && !policy.startsWith("volatile-") && !isUnlimited;
   return [
     ...(evicts
       ? [

@@ -1,12 +1,16 @@
 /** Scripts that enqueue, deliver and settle messages. A receipt is three arguments: id, "lease" or "owner", token. */
 import { queueScript } from "./prelude.ts";
 
-/** Lua fragment that refuses a server which may evict any key. It runs only when `last_updated` is due. */
-const refuseEviction = `
+/**
+ * Lua fragment that refuses a server which may evict a key that does not expire, as `warnings.ts` decides it. It runs
+ * only when `last_updated` is due.
+ */
+export const refuseEviction = `
 local memory = ARGV[2] ~= '' and redis.pcall('INFO', 'memory')
-if type(memory) == 'string' and string.find(memory, '%smaxmemory:[1-9]') then
-  local policy = string.match(memory, 'maxmemory_policy:(allkeys%S+)')
-  if policy then return redis.error_reply('EVICTS ' .. policy) end
+local policy = type(memory) == 'string' and string.match(memory, 'maxmemory_policy:(%S+)')
+if policy and policy ~= 'noeviction' and not string.find(policy, '^volatile%-') then
+  local unlimited = string.find(policy, '^allkeys%-') and string.find(memory, '%smaxmemory:0%s')
+  if not unlimited then return redis.error_reply('EVICTS ' .. policy) end
 end
 `;
 
