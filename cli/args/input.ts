@@ -1,5 +1,4 @@
 /** Reads standard input for the commands that take it. */
-import { Buffer } from "node:buffer";
 import { fstatSync } from "node:fs";
 import { createInterface } from "node:readline";
 import type { Readable } from "node:stream";
@@ -24,26 +23,27 @@ function standardInput(): Readable {
 /** No backend accepts a larger message. */
 const MAX_INPUT_BYTES = 256 * 2 ** 20;
 
-/** Reads all of stdin. Throws like {@link standardInput}, `limit-exceeded`, or the reason of an aborted signal. */
-export async function readStandardInput(
-  signal: AbortSignal,
-): Promise<Uint8Array> {
+/** Yields stdin as it arrives. Throws like {@link standardInput}, `limit-exceeded`, or the reason of an aborted signal. */
+export async function* inputChunks(signal: AbortSignal): AsyncGenerator<Uint8Array> {
   const stream = standardInput();
-  const chunks: Uint8Array[] = [];
-  let size = 0;
-  const read = async () => {
-    for await (const chunk of stream) {
-      if ((size += chunk.length) > MAX_INPUT_BYTES) break;
-      chunks.push(Buffer.from(chunk));
-    }
-  };
+  const chunks = stream[Symbol.asyncIterator]();
+  const stopped = stopping(signal);
   try {
-    await Promise.race([read(), stopping(signal)]);
-  } catch (error) {
-    throw signal.aborted ? signal.reason : inputFault(error);
+    for (let size = 0;;) {
+      const next = await Promise.race([chunks.next(), stopped]).catch((error) => {
+        throw signal.aborted ? signal.reason : inputFault(error);
+      });
+      if (next.done) return;
+      if ((size += next.value.length) > MAX_INPUT_BYTES) throw tooMuchInput();
+      yield next.value;
+    }
+  } finally {
+    stream.destroy();
   }
-  if (size <= MAX_INPUT_BYTES) return Buffer.concat(chunks);
-  throw new AgentqError(
+}
+
+function tooMuchInput(): AgentqError {
+  return new AgentqError(
     "limit-exceeded",
     `standard input has more than ${MAX_INPUT_BYTES / 2 ** 20} MiB`,
     {
@@ -54,7 +54,7 @@ export async function readStandardInput(
   );
 }
 
-/** Yields the lines of stdin as they arrive. Throws like {@link readStandardInput}, also between lines. */
+/** Yields the lines of stdin as they arrive. Throws like {@link standardInput}, also between lines. */
 export async function* inputLines(signal: AbortSignal): AsyncGenerator<string> {
   const stream = standardInput();
   const lines = createInterface({ input: stream, crlfDelay: Infinity })[Symbol.asyncIterator]();

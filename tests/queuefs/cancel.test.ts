@@ -47,3 +47,17 @@ test("queue cancel names the flag that removes a running message", async () => {
   assert.equal(queueCommand(url, "cancel", "q", "a", flag).status, 0);
   assert.deepEqual(await contents(), []);
 });
+
+test("queue cancel says that it removed a replacement too", async () => {
+  const { url, put, take } = await open("sqlite");
+  const cancel = async (...flags) => {
+    await put("a");
+    await take();
+    await put("a", 0, "corrected");
+    return queueCommand(url, "cancel", "q", "a", ...flags);
+  };
+  assert.match((await cancel("--running")).stderr, /both were removed/);
+  const removed = async (...flags) => JSON.parse((await cancel("--json", ...flags)).stdout).removed;
+  assert.deepEqual(await removed("--running"), ["pending", "processing"]);
+  assert.deepEqual(await removed(), ["pending"]);
+});

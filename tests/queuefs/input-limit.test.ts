@@ -5,8 +5,7 @@ import { spawnSync } from "node:child_process";
 import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { checkLineCount } from "../../cli/commands/queue/input-limit.ts";
-import { savedLines } from "../../src/platform/text.ts";
+import { checkLineCount, readLines, readMessage } from "../../cli/commands/queue/input-limit.ts";
 import { CLI_ARGUMENTS, CLI_PROGRAM } from "../helpers/cli.ts";
 import { tempDir } from "../helpers/git.ts";
 import { places } from "./helpers/places.ts";
@@ -46,8 +45,58 @@ test("the number of lines is limited", () => {
   }
 });
 
-test("lines beyond the limit are not split", () => {
-  assert.deepEqual(savedLines(Buffer.from("a\n\nb\nc\n"), 2).map(String), ["a", "b"]);
+test("reading stops at the backend's limit", async () => {
+  for (
+    const [kind, read, fill, expected] of [
+      ["store", readMessage, "a\n", 17],
+      ["store", readLines, "a", 17],
+      ["store", readLines, "a\n", 1],
+      ["store", readLines, `${"a".repeat(200)}\r`, 17],
+      ["origin", readMessage, "a", 1],
+      ["origin", readLines, "a\n", 1],
+      ["sqlite", readLines, "a\n", 1],
+      ["sqlite", readMessage, 255, 65],
+    ]
+  ) {
+    const mebibyte = Buffer.alloc(2 ** 20, fill);
+    let count = 0;
+    const endless = function* () {
+      while (++count < 100) yield mebibyte;
+    };
+    await assert.rejects(read(kind, endless()), { code: "limit-exceeded" });
+    assert.equal(count, expected, JSON.stringify([kind, read.name, fill]));
+  }
+});
+
+test("the line that is too long is named, in any encoding and in any chunks", async () => {
+  const longest = "é".repeat(32 * 1024);
+  for (const encoding of ["utf8", "utf16le"]) {
+    for (const ending of ["\n", "\r\n", "\r"]) {
+      for (const step of [37, Infinity]) {
+        const read = (last) => {
+          const file = Buffer.from(
+            [`\ufeff${longest}`, "", "a上b", last, "z"].join(ending),
+            encoding,
+          );
+          const chunks = [];
+          for (let at = 0; at < file.length; at += step) chunks.push(file.subarray(at, at + step));
+          return readLines("origin", chunks);
+        };
+        assert.deepEqual((await read(longest)).map(({ length }) => length), [65536, 5, 65536, 1]);
+        for (const more of ["x", longest]) {
+          await assert.rejects(read(longest + more), {
+            message: "line 4 is too long: an origin holds at most 64 KiB in a message",
+            details: { limit: 65536, line: 4 },
+          });
+        }
+      }
+    }
+  }
+});
+
+test("a late LF makes one line of all that came before it", async () => {
+  const chunks = [`${"a".repeat(999)}\r`.repeat(70), "\n"].map((text) => Buffer.from(text));
+  await assert.rejects(readLines("origin", chunks), { details: { limit: 65536, line: 1 } });
 });
 
 for (

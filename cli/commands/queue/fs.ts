@@ -1,14 +1,8 @@
 /** `queue fs read|write|ls`: queues by their control paths. */
 import { controlPath, queueFs } from "../../../src/queuefs/control.ts";
 import type { CommandModule } from "../../args/spec.ts";
-import {
-  deliverable,
-  inputBytes,
-  milliseconds,
-  ownerOf,
-  printLines,
-  withBackend,
-} from "./common.ts";
+import { deliverable, inputOf, milliseconds, ownerOf, printLines, withBackend } from "./common.ts";
+import { readMessage } from "./input-limit.ts";
 import { withPayloadWarnings } from "./unreadable.ts";
 import { safeJson, shownName } from "../../output/escape.ts";
 import { writeOut } from "../../output/write.ts";
@@ -51,7 +45,7 @@ export const write: Run = (context, [path, given], flags) =>
     const fs = queueFs(backend, { owner: ownerOf(flags) });
     const data = path!.replace(/\/$/, "").endsWith("/clear") && given === undefined
       ? new Uint8Array()
-      : await inputBytes(context, given);
+      : await readMessage(backend.kind, inputOf(context, given));
     const answer = await fs.write(path!, data);
     context.print({ schema: "agentq.queue-write/1", path, answer }, () => answer);
     return 0;

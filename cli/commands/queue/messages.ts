@@ -6,26 +6,24 @@ import { quoted } from "../../../src/queuefs/names.ts";
 import { messageDocument } from "../../../src/queuefs/payload.ts";
 import { AgentqError } from "../../../src/errors.ts";
 import { shellWord } from "../../../src/platform/process/shell-word.ts";
-import { savedLines } from "../../../src/platform/text.ts";
 import type { Context } from "../../context.ts";
 import type { CommandModule, Flags } from "../../args/spec.ts";
-import { deliverable, inputBytes, milliseconds, onQueue, ownerOf, printLines } from "./common.ts";
+import { deliverable, inputOf, milliseconds, onQueue, ownerOf, printLines } from "./common.ts";
 import { placeOf } from "./create-hint.ts";
-import { checkLineCount, MAX_LINES } from "./input-limit.ts";
+import { readLines, readMessage } from "./input-limit.ts";
 import { withPayloadWarnings } from "./unreadable.ts";
 import { MAX_DELAY_MS } from "../../../src/queuefs/arguments.ts";
 
 type Run = CommandModule["run"];
 
 export const enqueue: Run = onQueue(async (backend, context, [name, given], flags) => {
-  const data = await inputBytes(context, given);
+  const input = inputOf(context, given);
   if (flags.lines === true && typeof flags.id === "string") {
     throw new AgentqError("usage", "--id cannot be used with --lines");
   }
   const messages = flags.lines === true
-    ? savedLines(data, MAX_LINES + 1).map((line) => ({ data: line }))
-    : [{ data, ...(typeof flags.id === "string" ? { id: flags.id } : {}) }];
-  checkLineCount(backend.kind, messages.length);
+    ? (await readLines(backend.kind, input)).map((data) => ({ data }))
+    : [{ data: await readMessage(backend.kind, input), id: flags.id as string | undefined }];
   const delayMs = delayOf(flags);
   const accept = flags.accept as string[] | undefined;
   const ids = await backend.enqueue(
@@ -118,7 +116,11 @@ export const fail: Run = onQueue(async (backend, context, [name, id], flags) => 
 
 export const cancel: Run = onQueue(async (backend, context, [name, id], flags) => {
   const running = flags.running === true;
-  if (!await backend.cancel(name!, id!, { running })) {
+  const removed: string[] = [];
+  // The waiting message goes first, because it would start as soon as the running one is gone.
+  if (await backend.cancel(name!, id!)) removed.push("pending");
+  if (running && await backend.cancel(name!, id!, { running })) removed.push("processing");
+  if (removed.length === 0) {
     const { where, also } = placeOf(context, flags);
     const stop = running ? "" : "If it is being processed, add --running to stop its job. ";
     throw new AgentqError(
@@ -133,7 +135,15 @@ export const cancel: Run = onQueue(async (backend, context, [name, id], flags) =
       },
     );
   }
-  context.print({ schema: "agentq.queue-cancel/1", queue: name, id }, () => id!);
+  if (removed.length > 1) {
+    context.progress.warn(
+      `two messages had the id ${
+        quoted(id!)
+      }, and both were removed: the running one, and a newer one that waited`,
+    );
+    context.progress.remedy("If the newer one should run, enqueue it again.");
+  }
+  context.print({ schema: "agentq.queue-cancel/1", queue: name, id, removed }, () => id!);
 });
 
 function delayOf(flags: Flags): number {

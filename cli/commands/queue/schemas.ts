@@ -60,7 +60,7 @@ const FIELDS = {
   "agentq.queue-ack/1": settled,
   "agentq.queue-requeue/1": settled,
   "agentq.queue-fail/1": settled,
-  "agentq.queue-cancel/1": { queue, id },
+  "agentq.queue-cancel/1": { queue, id, removed: z.array(z.enum(["pending", "processing"])) },
   "agentq.queue-size/1": { queue, size: count },
   "agentq.queue-clear/1": { queue, cleared: count },
   "agentq.queue-recover/1": {

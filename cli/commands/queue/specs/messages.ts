@@ -128,11 +128,12 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
   },
   {
     path: ["queue", "cancel"],
-    summary: "Remove one message, or stop its job",
+    summary: "Remove the messages with an id, and optionally stop their job",
     details:
       "The message may be ready, delayed or waiting for a retry. A message that is being processed\n" +
       "is left alone, unless you pass --running. Its worker then stops the job within a third of\n" +
-      "its --lease, and the job is not tried again.",
+      "its --lease, and the job is not tried again. A newer message that waits with the same id is\n" +
+      "removed too, so cancel a job before you enqueue its replacement.",
     arguments: [NAME, argument("id", "the message's id")],
     flags: [...COMMON, {
       name: "running",

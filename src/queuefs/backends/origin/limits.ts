@@ -4,7 +4,7 @@ import { AgentqError } from "../../../errors.ts";
 /** Messages and dead letters, in all queues together. */
 const MAX_MESSAGES = 1000;
 const MAX_QUEUES = 1000;
-const MAX_PAYLOAD_BYTES = 64 * 1024;
+export const MAX_PAYLOAD_BYTES = 64 * 1024;
 /** The characters that a dead letter keeps of its reason. */
 export const MAX_REASON = 200;
 
