@@ -60,6 +60,12 @@ export const systemClock: LeaseClock = () => {
   return { boot: sinceBoot(wall), bootId: processIdentity().bootId, wall };
 };
 
+/** Whether less than `ms` have passed by both clocks. After a machine was paused, only its wall clock may show that. */
+export function isWithin(ms: number, since: LeaseTime): boolean {
+  const { boot, wall } = systemClock();
+  return Math.max(boot - since.boot, wall - since.wall) < ms;
+}
+
 /** The open descriptor of /proc/uptime, or null if the file is unavailable. */
 let uptimeFile: number | null | undefined;
 const uptimeText = Buffer.alloc(64);

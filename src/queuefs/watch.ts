@@ -22,17 +22,24 @@ export type MayTake = (delivery: string, lease: Lease, now: LeaseTime) => Recove
 /**
  * Runs the two passes. `look` must call `mayTake` for every delivery, under the lock that guards it, and reclaim those
  * selected. It is called a second time if any leases had to be watched.
+ * @param trustsPid whether the process id in an owner can prove it dead
  */
 export async function recoverWatching(
   options: RecoverOptions,
   look: (mayTake: MayTake) => Recovered[] | Promise<Recovered[]>,
+  trustsPid: (owner: string) => boolean = () => true,
 ): Promise<Recovered[]> {
+  const evaluate = (lease: Lease, now: LeaseTime): Verdict => {
+    const verdict = evaluateLease(lease, now, options.staleMs);
+    if (verdict !== "owner-gone" || trustsPid(lease.owner!)) return verdict;
+    return evaluateLease(lease, now, options.staleMs, false);
+  };
   const watched = new Set<string>();
   let longest = 0;
   const asItIs = (delivery: string, { grantedBoot, grantedWall, lengthMs }: Lease) =>
     `${grantedBoot} ${grantedWall} ${lengthMs} ${delivery}`;
   const recovered = await look((delivery, lease, now) => {
-    const why = evaluateLease(lease, now, options.staleMs);
+    const why = evaluate(lease, now);
     if (why === "held") return null;
     const ms = watchMs(lease, why);
     if (ms === 0) return why;
@@ -43,7 +50,7 @@ export async function recoverWatching(
   if (watched.size === 0 || !await watch(longest, options.signal)) return recovered;
   const stayed = await look((delivery, lease, now) => {
     if (!watched.has(asItIs(delivery, lease))) return null;
-    const why = evaluateLease(lease, now, options.staleMs);
+    const why = evaluate(lease, now);
     return why === "held" ? null : why;
   });
   return [...recovered, ...stayed];

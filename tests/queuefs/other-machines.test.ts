@@ -33,6 +33,20 @@ test("redis: a worker that seems dead keeps its job while it is connected", asyn
   await until(async () => (await backend.recover("q"))[0]?.why === "owner-gone");
 });
 
+for (const kind of ["store", "sqlite"]) {
+  test(`${kind}: a worker that seems dead keeps its job while it holds its lock`, async () => {
+    const { backend, put, take } = await open(kind);
+    const end = backend.announce(CLONE);
+    await put("a");
+    await take(1, CLONE);
+    // Another worker's start removes only the files that nobody has locked.
+    backend.announce(workerOwner())();
+    assert.deepEqual(await backend.recover("q"), []);
+    end();
+    assert.equal((await backend.recover("q"))[0]?.why, "owner-gone");
+  });
+}
+
 for (const denied of ["client|list", "client|setname"]) {
   test(`redis: without ${denied}, only time ends a lease`, async () => {
     const server = await startRedis({ config: [`user u on >p ~* +@all -${denied}`] });

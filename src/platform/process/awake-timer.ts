@@ -7,9 +7,15 @@ const SUSPENDED_MS = 10_000;
 /**
  * Calls `onEnd` after `ms` of time in which this process could run.
  * @param onSuspend called after each suspension
+ * @param isPaused the time does not count either while this is true
  * @returns a function that stops the timer
  */
-export function startAwakeTimer(ms: number, onEnd: () => void, onSuspend?: () => void): () => void {
+export function startAwakeTimer(
+  ms: number,
+  onEnd: () => void,
+  onSuspend?: () => void,
+  isPaused?: () => boolean,
+): () => void {
   let left = ms;
   let last = { monotonic: performance.now(), wall: Date.now() };
   let timer: ReturnType<typeof setTimeout> | null = setTimeout(tick, Math.min(left, TICK_MS));
@@ -19,7 +25,7 @@ export function startAwakeTimer(ms: number, onEnd: () => void, onSuspend?: () =>
     const elapsed = now.monotonic - last.monotonic;
     // The monotonic clock stands still while the whole machine sleeps.
     if (Math.max(elapsed, now.wall - last.wall) >= SUSPENDED_MS) onSuspend?.();
-    left -= Math.min(elapsed, 2 * TICK_MS);
+    if (!isPaused?.()) left -= Math.min(elapsed, 2 * TICK_MS);
     last = now;
   }
 

@@ -3,6 +3,7 @@
  *
  *   the command exits           ─▶ SIGKILL to the rest of the group
  *   timeout or abort            ─▶ SIGTERM to the group ─▶ SIGKILL after the grace period
+ *   its permit has ended        ─▶ frozen until the permit is renewed; an abort then sends SIGKILL at once
  *   this process dies (SIGKILL) ─▶ a watcher in the group sees its socket close and kills the group
  *
  * Programs such as timeout(1) make further groups in the session. Where /proc lists them, they are stopped too.
@@ -14,6 +15,7 @@ import { AgentqError, isAgentqError } from "../../errors.ts";
 import { abortReason, systemClock } from "../clock.ts";
 import { quietly } from "../quietly.ts";
 import { startAwakeTimer } from "./awake-timer.ts";
+import { guardSession, type Permit } from "./guard.ts";
 import { listProcesses } from "./process-table.ts";
 import { shell } from "./shell.ts";
 import { type Piped, spawnPiped } from "./spawn-piped.ts";
@@ -44,6 +46,8 @@ export interface CommandOptions {
   readonly endsSession?: boolean;
   /** Sets `wasSignalled` in the result, which costs a round trip to the watcher. */
   readonly reportsSignals?: boolean;
+  /** The command runs only while this is valid. */
+  readonly permit?: Permit | undefined;
   /** Bytes for its standard input; without them it is closed. */
   readonly input?: Uint8Array;
 }
@@ -118,8 +122,10 @@ export function notStarted(program: string, cause: unknown): AgentqError {
  */
 export function runCommand(command: string, options: CommandOptions): Promise<CommandResult> {
   const sh = shell();
-  const words = [...(options.wrapper ?? []), sh, "-c", WATCHED, sh, command];
-  const { signal } = options;
+  const { signal, permit } = options;
+  // A command with a permit waits for a line on its socket, which comes once it is guarded.
+  const script = permit ? `read -r _ <&3 || exit; ${WATCHED}` : WATCHED;
+  const words = [...(options.wrapper ?? []), sh, "-c", script, sh, command];
   if (signal?.aborted) return Promise.reject(abortReason(signal));
   const started = performance.now();
   return new Promise((resolve, reject) => {
@@ -140,6 +146,7 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
       return reject(notStarted(words[0]!, cause));
     }
     const { child, outputs, closed } = piped;
+    const isFrozen = () => permit?.isValid() === false;
     const tail = createTail();
     const watch = child.stdio?.[3] as Duplex | null | undefined;
     let ended = false;
@@ -153,6 +160,8 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
       });
     });
     const watcher = listenToWatcher(watch);
+    const begin = () => void (watch?.writable && watch.write("\n"));
+    const endGuard = permit && child.pid ? guardSession(child.pid, permit, begin) : () => {};
 
     let timedOut = false;
     let settled = false;
@@ -175,6 +184,7 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
       if (deadline !== null || ended) return;
       const graceMs = options.graceMs ?? GRACE_MS;
       deadline = performance.now() + graceMs;
+      if (isFrozen()) return send("SIGKILL");
       send("SIGTERM");
       // A suspended process cannot run its handler.
       send("SIGCONT");
@@ -184,10 +194,15 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
     const isCleaningUp = () =>
       deadline !== null && performance.now() < deadline &&
       (hasMembers(child.pid!) ?? outputs.some((stream) => stream.readable));
-    const stopTimer = startAwakeTimer(options.timeoutMs, () => {
-      timedOut = true;
-      stop();
-    }, options.onSuspend);
+    const stopTimer = startAwakeTimer(
+      options.timeoutMs,
+      () => {
+        timedOut = true;
+        stop();
+      },
+      options.onSuspend,
+      isFrozen,
+    );
     const onAbort = () => {
       aborted = true;
       stop();
@@ -228,6 +243,7 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
       };
       // The rest of the group ends with the command, the watcher too.
       send("SIGKILL");
+      endGuard();
       const finish = () =>
         settle(() => {
           if (aborted) reject(abortReason(signal!));

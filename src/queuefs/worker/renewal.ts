@@ -1,5 +1,6 @@
 /** Renews the leases of a worker's messages, and aborts the jobs whose messages are no longer its own. */
 import { AgentqError, isAgentqError } from "../../errors.ts";
+import { isWithin, systemClock } from "../clock.ts";
 import type { Delivery, QueueBackend } from "../contract.ts";
 import { type Held, receiptOf } from "./handle.ts";
 import type { ServedQueue } from "./step.ts";
@@ -16,8 +17,14 @@ export async function renewLeases(
   all: readonly Held[],
   leaseMs: number,
 ): Promise<void> {
-  const askedAt = performance.now();
-  const outcomes = await backend.renew(name, all.map((one) => receiptOf(one.delivery)), leaseMs);
+  const askedAt = systemClock();
+  const receipts = all.map(({ delivery }) => receiptOf(delivery));
+  const outcomes = await backend.renew(name, receipts, leaseMs).catch((error) => {
+    const isLocked = isAgentqError(error, "store-locked") ||
+      backend.kind === "sqlite" && isAgentqError(error, "backend-busy");
+    if (isLocked) { for (const one of all) one.lockedOutAt = systemClock(); }
+    throw error;
+  });
   const lost = all.filter((one, i) => {
     const { lease } = one.delivery;
     if (outcomes[i] !== "stale") one.grantedAt = askedAt;
@@ -25,7 +32,7 @@ export async function renewLeases(
     return outcomes[i] === "stale" && jobs.held.get(lease) === one && !endings.isWaiting(lease);
   });
   // After a lease has run out, another worker may have finished the message, which looks the same as a cancel.
-  const early = lost.filter(({ grantedAt }) => performance.now() - grantedAt < leaseMs);
+  const early = lost.filter(({ grantedAt }) => isWithin(leaseMs, grantedAt));
   const removed = await findRemoved(backend, name, early.map(({ delivery }) => delivery));
   for (const one of lost) {
     const { id } = one.delivery;

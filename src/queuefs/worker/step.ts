@@ -1,5 +1,6 @@
 /** One step of a worker: it settles the finished jobs of all its queues, and dequeues for the free handlers. */
 import { systemClock } from "../../platform/clock.ts";
+import { type LeaseTime, systemClock as leaseClock } from "../clock.ts";
 import type { QueueBackend, Turn } from "../contract.ts";
 import type { WorkerMetrics } from "../metrics.ts";
 import { multiQueueOf, type QueueStep, type StepOptions } from "../multi-queue.ts";
@@ -60,12 +61,12 @@ export function createStepper(options: StepperOptions): (free: number) => Promis
   }
 
   /** Starts the jobs of a turn, and returns the queue of each. */
-  function accept({ served, batch }: Part, turn: Turn, begunAt: number): ServedQueue[] {
+  function accept({ served, batch }: Part, turn: Turn, askedAt: LeaseTime): ServedQueue[] {
     const { jobs } = served;
     batch.settled(turn.settlements);
     for (const delivery of turn.deliveries) {
       if (stopping.aborted || options.pause.allowance() === 0) jobs.release(delivery);
-      else jobs.begin(delivery, begunAt);
+      else jobs.begin(delivery, askedAt);
     }
     return turn.deliveries.map(() => served);
   }
@@ -87,11 +88,12 @@ export function createStepper(options: StepperOptions): (free: number) => Promis
       const { queue, endings, onUnreadable } = part;
       if (count <= 0 && !hasEndings(part)) continue;
       const begunAt = performance.now();
+      const askedAt = leaseClock();
       try {
         const asked = { ...request(Math.max(0, count), hasEndings(part)), onUnreadable };
         const turn = await backend.settleAndDequeue(queue, endings, asked);
         outage.over();
-        taken = taken.concat(accept(part, turn, begunAt));
+        taken = taken.concat(accept(part, turn, askedAt));
         count -= turn.deliveries.length;
       } catch (error) {
         count = 0;
@@ -106,10 +108,11 @@ export function createStepper(options: StepperOptions): (free: number) => Promis
   async function together(parts: readonly Part[], count: number): Promise<ServedQueue[]> {
     const settles = parts.some(hasEndings);
     const begunAt = performance.now();
+    const askedAt = leaseClock();
     try {
       const turns = await multiQueue!.settleAndDequeue(parts, request(count, settles));
       outage.over();
-      return parts.flatMap((part, i) => accept(part, turns[i]!, begunAt));
+      return parts.flatMap((part, i) => accept(part, turns[i]!, askedAt));
     } catch (error) {
       if (isStop(error)) return [];
       if (!settles) throw error;

@@ -9,6 +9,7 @@ import { checkQueueName } from "../../names.ts";
 import { recoverWatching } from "../../watch.ts";
 import { dequeuingCalls, settlingCalls } from "../derived.ts";
 import { noQueue, realPlace } from "../shared.ts";
+import { workerLocks } from "../worker-locks.ts";
 import { openDatabase, type SqliteOptions } from "./database.ts";
 import { countFailed, listFailed, pruneFailed, retryFailed, showFailed } from "./dead-letters.ts";
 import { cancel, enqueue } from "./enqueue.ts";
@@ -27,6 +28,7 @@ export function sqliteBackend(
   const db = openDatabase(file, options);
   const path = absolutePath(file);
   const name = checkQueueName;
+  const { announce, trustsPid } = workerLocks(`${realPlace(path)}-worker-`);
 
   const inTree = "(queue_name = ?1 OR substr(queue_name, 1, length(?1) + 1) = ?1 || '/')";
   const all = (prefix: string | undefined) =>
@@ -110,6 +112,7 @@ export function sqliteBackend(
       return await recoverWatching(
         options,
         (mayTake) => queues.flatMap((each) => recover(db, each, clock, mayTake)),
+        trustsPid,
       );
     },
     failed: {
@@ -119,6 +122,7 @@ export function sqliteBackend(
       retry: async (queue, failedIds) => retryFailed(db, known(queue), failedIds, Date.now()),
       prune: async (queue, which = {}) => pruneFailed(db, known(queue), which),
     },
+    announce,
     close: async () => db.close(),
   });
   return registerMultiQueue(backend, { settleAndDequeue });

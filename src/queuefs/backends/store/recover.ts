@@ -18,6 +18,7 @@ export async function recoverStore(
   clock: LeaseClock,
   queue: string | null,
   options: RecoverOptions,
+  trustsPid: (owner: string) => boolean,
 ): Promise<Recovered[]> {
   // The common case, nothing claimed, takes no lock.
   const counts = (await store.snapshot()).queues;
@@ -46,7 +47,7 @@ export async function recoverStore(
     }, { countAttempt: true, queue: queue ?? undefined, signal: options.signal });
     await noteSeen(store, unseen, clock);
     return chosen.map((each, i) => ({ ...each, outcome: returned[i]!.outcome }));
-  });
+  }, trustsPid);
 }
 
 /** Marks claims as seen in one commit, or one at a time if some have been settled in the meantime. */
