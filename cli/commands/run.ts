@@ -50,13 +50,15 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
         noTicketCommands: flags["no-ticket-commands"],
       } as NonNullable<RunOptions["checks"]>,
       onProgress: progressTo(context),
+      onResult(result) {
+        const { where } = placeOf(context, flags);
+        const jobs = result.jobs.map((job) => ({
+          ...job,
+          command: job.command ?? queueCommand(job, where),
+        }));
+        context.print({ ...result, jobs }, () => describeRun(jobs));
+      },
     });
-    const { where } = placeOf(context, flags);
-    const jobs = document.jobs.map((job) => ({
-      ...job,
-      command: job.command ?? queueCommand(job, where),
-    }));
-    context.print({ ...document, jobs }, () => describeRun(jobs));
     return document.ok ? 0 : signal.aborted ? STOPPED : 1;
   }, { queue: queues[0], long: true });
 }

@@ -15,12 +15,14 @@ const WORDS: Readonly<Record<JobReport["outcome"], string>> = {
   "removed": "removed",
 };
 
-function describeJob({ id, outcome, task, landedAt, reason, command }: JobReport): string[] {
+function describeJob(job: JobReport, name: string): string[] {
+  const { outcome, task, landedAt, reason, command, clone } = job;
   const detail = outcome === "landed-earlier"
     ? `task ${task}, on ${new Date(landedAt!).toISOString().slice(0, 16).replace("T", " at ")} UTC`
     : reason && shortReason(reason);
   return [
-    `${id} ${WORDS[outcome]}${detail ? `: ${detail}` : ""}`,
+    `${name} ${WORDS[outcome]}${detail ? `: ${detail}` : ""}`,
+    ...clone === null || command?.includes(clone) ? [] : [`  Its clone is ${clone}`],
     ...command === null ? [] : [`  ${command}`],
   ];
 }
@@ -29,8 +31,10 @@ export function describeRun(jobs: readonly JobReport[]): string {
   const others = jobs.filter(({ outcome }) => outcome !== "landed");
   const counts = [...groupBy(others, ({ outcome }) => outcome)]
     .map(([outcome, { length }]) => `, ${length} ${WORDS[outcome]}`);
+  const nameOf = ({ id, queue }: JobReport): string =>
+    jobs.some((other) => other.id === id && other.queue !== queue) ? `${id} in ${queue}` : id;
   return [
-    ...others.flatMap(describeJob).map((line) => escapeLine(line)),
+    ...others.flatMap((job) => describeJob(job, nameOf(job))).map((line) => escapeLine(line)),
     `${jobs.length - others.length} of ${counted(jobs.length, "job")} landed${counts.join("")}`,
   ].join("\n");
 }

@@ -17,7 +17,7 @@ export const RUN_COMMAND: CommandSpec = {
   path: ["run"],
   summary: "Run an agent on each job of a job queue, and land its work",
   details:
-    "The agent gets the job's text on standard input, in a clean clone of the branch. Its edits\n" +
+    "The agent gets the job's text on standard input, in a new clone of the branch. Its edits\n" +
     "are submitted with the job's id as their key, and a refusal goes back to it for a repair.\n" +
     "Exit codes: 0 every job has landed, 1 some have not, 2 error.",
   arguments: [

@@ -5,21 +5,30 @@ import type { ResultDocument, TaskDocument } from "../landing/client/commands/sc
 
 const CLOSING = "When you exit, the files in this directory are submitted again.";
 
+/** The reports of these refusals only name steps that are not the agent's. */
+const UNINFORMATIVE: readonly string[] = [REASONS.merge, REASONS.cancelled, REASONS.approval];
+
 export const INTERRUPTED = "An earlier run was interrupted. Its edits are in this directory.";
 
 export const promptOf = (briefing: string, text: string): string =>
   briefing === "" ? text : `${briefing}\n\nThe job was:\n${text}`;
 
-export function afterRefusal({ conflicts }: TaskDocument, result: ResultDocument | null): string {
+/** @param request the words of a reviewer who has asked for changes */
+export function afterRefusal(
+  { conflicts }: TaskDocument,
+  result: ResultDocument | null,
+  request: string | null,
+): string {
   const lines = conflicts.flatMap(({ path, message, lines = [] }) => [
     `${path}: ${message}`,
     ...lines,
   ]);
   return [
-    `The change for this job has not landed: ${result?.reason ?? "it was withdrawn"}.`,
+    request === null
+      ? `The change for this job has not landed: ${result?.reason ?? "it was withdrawn"}.`
+      : `The change for this job has not landed, because it was sent back.\n${request}`,
     ...describeMeanwhile(result?.changedMeanwhile),
-    // The report of a conflict names steps that `reopen` has taken.
-    ...result && result.reason !== REASONS.merge ? [result.report.trimEnd()] : [],
+    ...result && !UNINFORMATIVE.includes(result.reason) ? [result.report.trimEnd()] : [],
     ...lines.length > 0 ? ["Resolve these conflicts with the branch:", ...lines] : [],
     `This directory has the change. Repair it. ${CLOSING}`,
   ].join("\n");
@@ -28,3 +37,11 @@ export function afterRefusal({ conflicts }: TaskDocument, result: ResultDocument
 export function afterStop({ message, hint }: Pick<AgentqError, "message" | "hint">): string {
   return `The change for this job could not be submitted: ${message}\n${hint}\nRepair it. ${CLOSING}`;
 }
+
+export const afterStrayWork = (places: readonly string[]): string =>
+  afterStop({
+    message: `only the files in this directory land, but there is also work in ${
+      places.join(", ")
+    }`,
+    hint: "Bring what the job needs into this directory. Then remove each of those.",
+  });

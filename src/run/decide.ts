@@ -1,15 +1,15 @@
 /**
- * Chooses a job's next step from its task and its slot's note. It does no I/O.
+ * Chooses a job's next step from its task and its record. It does no I/O.
  *
  * The task is read from the origin before every step, so a job may stop anywhere and go on in any process.
  */
 import type { TaskStatusDocument } from "../landing/client/commands/presentation.ts";
-import type { Note } from "./slots.ts";
+import type { JobRecord } from "./records.ts";
 
 export type Step =
-  /** Run the agent on the job's text, in a clean clone. */
+  /** Run the agent on the job's text, in a new clone. */
   | "begin"
-  /** Run the agent again on the edits that the slot has kept. */
+  /** Run the agent again on the edits that the clone has kept. */
   | "resume"
   | "submit"
   | "wait"
@@ -23,13 +23,13 @@ export type Step =
 
 export type Task = Pick<
   TaskStatusDocument,
-  "state" | "needs" | "onBranch" | "claimedBy" | "tickets"
+  "state" | "needs" | "landed" | "onBranch" | "claimedBy" | "tickets"
 >;
 
 export interface Facts {
   /** Null if the job's key has no task. */
   readonly task: Task | null;
-  readonly note: Pick<Note, "stage" | "ticket" | "repairs">;
+  readonly note: Pick<JobRecord, "stage" | "ticket" | "repairs" | "retriedAt">;
   readonly maxRepairs: number;
 }
 
@@ -42,15 +42,15 @@ export const hasLanded = ({ state, onBranch }: Task): boolean =>
 export const isQueued = ({ state }: Task): boolean =>
   ["queued", "checking", "passed"].includes(state);
 
-/** The tickets outlive a slot. A ticket that was only queued again has the commit of the one before. */
+/** The tickets outlive a record. A ticket that was only queued again has the commit of the one before. */
 export function repairsUsed({ task, note }: Facts): number {
-  const blamed = task?.tickets.filter(({ state }) =>
-    ["conflict", "failed", "refused"].includes(state)
+  const blamed = task?.tickets.filter(({ state, ticket }) =>
+    ["conflict", "failed", "refused"].includes(state) && ticket >= (note.retriedAt ?? 0)
   );
   return Math.max(note.repairs, new Set(blamed?.map(({ candidate }) => candidate)).size - 1);
 }
 
-/** Whether the slot's work on the job is newer than every ticket. */
+/** Whether this host's work on the job is newer than every ticket. */
 const isCurrent = ({ task, note }: Facts): boolean =>
   note.stage !== "idle" && note.ticket === newestTicket(task);
 

@@ -1,9 +1,12 @@
 /** Jobs that wait for something else: `After:` lines, and putting such a job back into its queue. */
 import { isAgentqError } from "../errors.ts";
-import type { Job, QueueBackend, UnackedMessage } from "../queuefs/contract.ts";
-import { PermanentFailure } from "../queuefs/worker/reason.ts";
+import type { QueueBackend, UnackedMessage } from "../queuefs/contract.ts";
+import { Deferral, PermanentFailure } from "../queuefs/worker/reason.ts";
+import { type AfterLine, keysOf } from "./after-lines.ts";
 import { hasLanded, isQueued, type Task } from "./decide.ts";
+import { labelOf, type Run } from "./run.ts";
 
+const MAX_ID = 200;
 const FIRST_DELAY_MS = 1000;
 const MAX_DELAY_MS = 30_000;
 
@@ -17,10 +20,10 @@ export interface Obstacle {
 export interface Deferrals {
   /** The unacknowledged messages of all the queues. */
   messages(): Promise<(UnackedMessage & { readonly queue: string })[]>;
-  /** Enqueues the job again with a delay. A `requeue` would use an attempt. */
-  defer(queue: string, job: Job, obstacle: Obstacle): Promise<void>;
+  /** Returns the error that puts the job back for a while. `label` is from `labelOf`. */
+  defer(label: string, obstacle: Obstacle): Promise<Deferral>;
   /** Call it when a job goes on. */
-  forget(id: string): void;
+  forget(label: string): void;
   /** Whether only deferred jobs remain, and nothing can release them. */
   isStuck(): Promise<boolean>;
 }
@@ -28,8 +31,8 @@ export interface Deferrals {
 export function createDeferrals(backend: QueueBackend, queues: readonly string[]): Deferrals {
   /** `among` names the jobs that existed at the last deferral. `isStuck` needs two such deferrals among the same jobs. */
   const deferred = new Map<string, { count: number; among: string | null; isStuck: boolean }>();
-  const idsOf = (all: readonly UnackedMessage[]): string =>
-    [...new Set(all.map(({ id }) => id))].sort().join();
+  const idsOf = (all: readonly { queue: string; id: string }[]): string =>
+    [...new Set(all.map(labelOf))].sort().join();
 
   async function messages(): ReturnType<Deferrals["messages"]> {
     const lists = [];
@@ -42,51 +45,70 @@ export function createDeferrals(backend: QueueBackend, queues: readonly string[]
 
   return {
     messages,
-    async defer(queue, { id, data }, { isTemporary }) {
+    async defer(label, { what, isTemporary }) {
       const all = await messages();
-      const before = deferred.get(id);
+      const before = deferred.get(label);
       const among = isTemporary ? null : idsOf(all);
       const count = before?.count ?? 0;
-      deferred.set(id, {
+      deferred.set(label, {
         count: count + 1,
         among,
         isStuck: !isTemporary && among === before?.among,
       });
-      // A newer message with this id must not be replaced.
-      if (all.some((one) => one.id === id && one.state === "pending")) return;
       const growing = Math.min(FIRST_DELAY_MS * 2 ** count, MAX_DELAY_MS);
-      const message = { id, data, delayMs: Math.max(growing, backend.pace?.pollMs ?? 0) };
-      await backend.enqueue(queue, [message]).catch((error) => {
-        if (!isAgentqError(error, "secret-found")) throw error;
-        // The backend has this very text already, so accepting it publishes nothing new.
-        return backend.enqueue(queue, [{ ...message, accept: error.details?.accept as string[] }]);
-      });
+      return new Deferral(`it waits for ${what}`, Math.max(growing, backend.pace?.pollMs ?? 0));
     },
-    forget: (id) => void deferred.delete(id),
+    forget: (label) => void deferred.delete(label),
     async isStuck() {
       if (![...deferred.values()].some(({ isStuck }) => isStuck)) return false;
       const all = await messages();
       const among = idsOf(all);
-      return all.every(({ id, state }) =>
-        state === "pending" && deferred.get(id)?.isStuck && deferred.get(id)?.among === among
-      );
+      return all.every((one) => {
+        const last = deferred.get(labelOf(one));
+        return one.state === "pending" && last?.isStuck && last.among === among;
+      });
     },
   };
 }
 
+const comesAfter = (key: string): string => `this job comes after ${key}, `;
+
+/** Returns to their queues the dead letters that have died only because the job `key` had. */
+export async function retryDependants({ backend, queues }: Run, key: string): Promise<void> {
+  for (const queue of queues) {
+    for (const { failedId, reason } of await backend.failed.list(queue)) {
+      if (!reason.startsWith(comesAfter(key))) continue;
+      await backend.failed.retry(queue, [failedId]).catch((error) => {
+        if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
+      });
+    }
+  }
+}
+
 /**
- * Returns the first of `keys` whose task has yet to land, or null.
- * @throws {PermanentFailure} if one cannot land
+ * Returns the first job of the `After:` lines whose task has yet to land, or null.
+ * @throws {PermanentFailure} if one cannot land, or if a line cannot be read
  */
 export async function firstObstacle(
-  id: string,
-  keys: readonly string[],
+  { backend, queues, deferrals }: Run,
+  { id, after }: { readonly id: string; readonly after: readonly AfterLine[] },
   taskOf: (key: string) => Promise<Task | null>,
-  deferrals: Deferrals,
+  warn: (text: string) => void,
 ): Promise<Obstacle | null> {
-  for (const key of keys) {
-    const failure = (why: string): Error =>
-      new PermanentFailure(`this job comes after ${key}, ${why}`);
+  let ids: Set<string> | undefined;
+  async function isKnown(word: string): Promise<boolean> {
+    ids ??= new Set([
+      ...await deferrals.messages(),
+      ...(await Promise.all(queues.map((queue) => backend.failed.list(queue)))).flat(),
+    ].map((one) => one.id));
+    return word !== id && (ids.has(word) || await taskOf(word.slice(0, MAX_ID)) !== null);
+  }
+
+  for (const key of await keysOf(after, isKnown, warn)) {
+    const failure = (why: string): Error => new PermanentFailure(comesAfter(key) + why);
+    if (key.length > MAX_ID) {
+      throw new PermanentFailure("an After: line has an id that is too long");
+    }
     if (key === id) throw failure("which is the job itself");
     // A job submits before it leaves the queue, so in this order one of the two is seen.
     const hasJob = (await deferrals.messages()).some((one) => one.id === key);

@@ -1,140 +1,161 @@
-/** The worker's handler: it gives a job a slot, and turns the job's ending into that of its message. */
+/** The worker's handler: it records how a delivery has ended, and turns that into the ending of its message. */
+import { spell } from "../advice/spell.ts";
 import { isAgentqError } from "../errors.ts";
-import type { Client } from "../landing/client/commands/mod.ts";
-import { commandHandler } from "../queuefs/command-handler.ts";
+import { quietly } from "../platform/quietly.ts";
 import type { Job } from "../queuefs/contract.ts";
-import type { Handler, HandlerContext } from "../queuefs/worker/types.ts";
 import {
+  Deferral,
   failureReason,
   isPermanent,
   PauseRequest,
   PermanentFailure,
 } from "../queuefs/worker/reason.ts";
-import { prepareClone, type Source } from "./clones.ts";
-import { firstObstacle } from "./deferral.ts";
-import { type Ending, isOfOrigin, runJob, Stopped, taskOrNull } from "./job.ts";
-import { readJob } from "./job-text.ts";
-import { resetSettings } from "./leftovers.ts";
-import type { RunOptions } from "./options.ts";
-import type { TakeSlot } from "./slots.ts";
-import { type Fate, fate, fateOfTask, type Run } from "./summary.ts";
+import { wasCancelled } from "../queuefs/worker/renewal.ts";
+import type { Handler, HandlerContext } from "../queuefs/worker/types.ts";
+import { cleanUp } from "./cleanup.ts";
+import { flagsFor } from "./clones.ts";
+import { hasLanded } from "./decide.ts";
+import { AgentFailure, deliver } from "./delivery.ts";
+import { createFaults } from "./faults.ts";
+import { Stopped } from "./job.ts";
+import { digestOf } from "./job-text.ts";
+import { progressInSlots, releaseSlots } from "./old-slots.ts";
+import { endingOf } from "./records.ts";
+import { labelOf, type Run } from "./run.ts";
+import { fate, fateOfTask } from "./summary.ts";
+import { withdraw } from "./withdrawal.ts";
+import { openWorkplace, type Workplace } from "./workplace.ts";
 
-export interface Setup {
-  readonly argv: readonly string[];
-  readonly options: RunOptions;
-  readonly source: Source;
-  readonly takeSlot: TakeSlot;
-  /** Without `repo`, the client can only clone. */
-  clientFor(how: { id: string; repo?: string; signal: AbortSignal }): Client;
-}
+/** @param stop ends the run */
+export function createHandler(run: Run, stop: () => void): Handler<Job> {
+  const { options, source, records, deferrals } = run;
+  const faults = createFaults();
+  let running = 0;
 
-/** These would lead the agent's commands to the caller's clone. */
-const UNSET = ["AGENTQ_REPO", "AGENTQ_REMOTE", "GIT_DIR", "GIT_WORK_TREE", "GIT_INDEX_FILE"];
+  const tell = (id: string, text = ""): void => options.onProgress?.({ kind: "end", id, text });
 
-export function createHandler(run: Run, setup: Setup): Handler<Job> {
-  const { argv, options, source, takeSlot, clientFor } = setup;
-  const { maxAttempts = 5 } = options.worker ?? {};
+  function hold(message: Job, queue: string, signal: AbortSignal): Workplace {
+    const { id, token, data } = message;
+    const digest = digestOf(data);
+    const job = { queue, id, name: token ?? digest };
+    // What an earlier release has enqueued has no token.
+    const mayBeOld = token === undefined;
+    const record = records.hold(
+      job,
+      message,
+      () => mayBeOld ? progressInSlots(source, id, digest) : {},
+    );
+    if (mayBeOld) releaseSlots(source, record.current);
+    return openWorkplace(run, record, {
+      ...{ ...run.clientOptions, signal },
+      onProgress: (event) => options.onProgress?.({ ...event, id }),
+    });
+  }
 
-  async function inSlot(message: Job, context: HandlerContext): Promise<Ending> {
-    const { id } = message;
-    const job = readJob(message.text());
-    const signal = AbortSignal.any([context.signal, context.stopping!]);
-    const slot = takeSlot({ id, digest: job.digest });
-    const client = clientFor({ id, repo: slot.directory, signal });
-    const prepare = () => prepareClone(clientFor({ id, signal }), source, slot.directory);
-    const env = {
-      ...Object.fromEntries(UNSET.map((name) => [name, undefined])),
-      AGENTQ_KEY: id,
-      ...options.state !== undefined && { AGENTQ_STATE: options.state },
-      ...options.checks?.verifyCmd !== undefined && { AGENTQ_VERIFY_CMD: options.checks.verifyCmd },
-    };
-    try {
-      await prepare();
-      if (slot.note.stage === "idle") resetSettings(slot.directory);
-      const seen = run.jobs.get(id);
-      const wasWaiting = seen && (seen.fate?.outcome ?? "unfinished") === "unfinished";
-      return await runJob({
-        ...{ id, job, slot, client },
-        checks: options.checks ?? {},
-        maxRepairs: options.repairs ?? 2,
-        isResumed: slot.wasBegun || context.attempt > 1,
-        waitingSince: wasWaiting ? run.beganAt : Infinity,
-        prepareClone: prepare,
-        firstObstacle: () =>
-          firstObstacle(id, job.after, (key) => taskOrNull(client, key), run.deferrals),
-        onStep(text) {
-          run.deferrals.forget(id);
-          options.onProgress?.({ kind: "step", id, text });
-        },
-        warn: (text) => options.onProgress?.({ kind: "warn", id, text }),
-        assertMayRun() {
-          signal.throwIfAborted();
-          if (context.attempt <= maxAttempts) return;
-          throw new PermanentFailure(`given up after ${maxAttempts} attempts: its worker died`);
-        },
-        async runAgent(prompt) {
-          const how = { ...options.agent, cwd: slot.directory, env };
-          const data = new TextEncoder().encode(prompt);
-          await commandHandler(context.queue!, argv, how)({ ...message, data }, context);
-        },
+  /** Returns if the message is to be acknowledged. */
+  async function complete(place: Workplace, ending: Awaited<ReturnType<typeof deliver>>) {
+    const { id, clone } = place.record.current;
+    if ("obstacle" in ending) {
+      throw await deferrals.defer(labelOf(place.record.current), ending.obstacle);
+    }
+    const { task, leftOut } = ending;
+    const ofTask = fateOfTask(task, run.beganAt);
+    if (leftOut.length > 0) {
+      const reason = `task ${task.number} lacks ${leftOut.join(", ")}`;
+      const command = spell("wait", flagsFor(clone!));
+      place.record.update({
+        ending: endingOf({ ...ofTask, outcome: "incomplete", reason, command }),
       });
-    } catch (error) {
-      // A dead letter's repair must not keep others from the task. Work that `submit` stopped keeps its slot.
-      if (isLast(error, context) && !["idle", "finished"].includes(slot.note.stage)) {
-        if (slot.note.ticket !== null) {
-          await client.reopen(undefined, { abort: true }).catch(() => {});
-        }
-        slot.record({ stage: "idle", repairs: 0 });
+      return tell(id, reason);
+    }
+    if (hasLanded(task)) await place.discardClone();
+    place.record.update({ ending: endingOf(ofTask) });
+    tell(id, `task ${task.number} ${task.needs ? "needs approval" : "has landed"}`);
+  }
+
+  async function cancel({ record }: Workplace): Promise<void> {
+    const task = await withdraw(run, record.current, "cancelled");
+    const isLate = task !== null && hasLanded(task);
+    const removed = fate("removed", { task: task?.number ?? null, reason: "it was cancelled" });
+    record.update({ ending: endingOf(isLate ? fateOfTask(task, run.beganAt) : removed) });
+  }
+
+  /** Returns the error that makes the message a dead letter. */
+  async function giveUp(place: Workplace, error: unknown): Promise<unknown> {
+    const { record, use } = place;
+    const { stage, ticket, clone } = record.current;
+    await withdraw(run, record.current, "dead");
+    // A dead letter's repair must not keep others from the task. Work that `submit` stopped goes on after a retry.
+    if (stage !== "idle" && stage !== "finished") {
+      if (ticket !== null && clone !== null) {
+        await use((client) => client.reopen(undefined, { abort: true })).catch(() => {});
       }
+      record.update({ stage: "idle", isSpoiled: true });
+    }
+    const cause = error instanceof AgentFailure ? error.cause : error;
+    const { task } = record.current;
+    const dead = cause instanceof Stopped
+      ? fate(cause.outcome, { task, reason: cause.why, command: cause.command })
+      : fate("dead-letter", { task, reason: failureReason(cause) });
+    record.update({ ending: endingOf(dead, !isPermanent(cause)) });
+    cleanUp(run);
+    return isPermanent(cause) ? cause : new PermanentFailure("no attempt is left", { cause });
+  }
+
+  async function attempt(message: Job, context: HandlerContext): Promise<void> {
+    const signal = AbortSignal.any([context.signal, context.stopping!]);
+    const place = hold(message, context.queue!, signal);
+    try {
+      await complete(place, await deliver(run, place, message, context, signal));
+      faults.clear();
+    } catch (error) {
+      const isAgents = error instanceof AgentFailure;
+      const isLast = isAgents
+        ? error.isLast
+        : isPermanent(error) || isAgentqError(error, "payload-invalid");
+      // A cancel may have ended the task first.
+      if (isLast) await context.renew?.();
+      if (wasCancelled(context.signal)) await cancel(place);
+      signal.throwIfAborted();
+      if (isLast) throw await giveUp(place, error);
+      if (isAgents) await place.discardClone();
       throw error;
     } finally {
-      await client.close();
-      slot.release();
+      quietly(() => place.record.update({ lease: null }));
+      place.leave();
     }
   }
 
-  function isLast(error: unknown, { attempt, signal, stopping }: HandlerContext): boolean {
-    const usesNoAttempt = error instanceof PauseRequest || isOutage(error) || signal.aborted ||
-      stopping!.aborted || isAgentqError(error, "command-not-started", "current-directory-gone");
-    if (usesNoAttempt) return false;
-    return isPermanent(error) || isAgentqError(error, "payload-invalid") || attempt >= maxAttempts;
+  /** Returns the error that gives the message back without using an attempt. */
+  async function afterFault(label: string, error: unknown): Promise<Error> {
+    const pause = new PauseRequest(failureReason(error));
+    const answer = faults.note(label, error);
+    if (answer === "pause") return pause;
+    if (answer === "lasting" && options.worker?.untilEmpty && running === 1) stop();
+    const obstacle = { what: `the end of a fault: ${pause.message}`, isTemporary: true };
+    return await deferrals.defer(label, obstacle).catch(() => pause);
   }
 
   return async (message, context) => {
-    const { id } = message;
-    const queue = context.queue!;
-    function end(fate: Fate, text: string): void {
-      run.jobs.set(id, { queue, fate });
-      options.onProgress?.({ kind: "end", id, text });
-    }
+    const job = { queue: context.queue!, id: message.id, token: message.token };
+    const label = labelOf(job);
+    run.seen.set(label, job);
+    running++;
     try {
-      const ending = await inSlot(message, context);
-      if ("obstacle" in ending) {
-        await run.deferrals.defer(queue, message, ending.obstacle);
-        const reason = `it waits for ${ending.obstacle.what}`;
-        return end(fate("unfinished", { reason }), reason);
-      }
-      const { task, leftOut: command } = ending;
-      const ofTask = fateOfTask(task, run.beganAt);
-      const reason = `task ${task.number} lacks edits that were made after its submit`;
-      if (command !== undefined) end({ ...ofTask, outcome: "incomplete", reason, command }, reason);
-      else end(ofTask, `task ${task.number} ${task.needs ? "needs approval" : "has landed"}`);
-    } catch (error) {
+      await attempt(message, context);
+    } catch (thrown) {
+      const error = thrown instanceof AgentFailure ? thrown.cause : thrown;
       const reason = failureReason(error);
-      if (!isLast(error, context)) {
-        end(fate("unfinished", { reason }), "");
-        context.stopping!.throwIfAborted();
-        // No job can go on without the origin, and none is to blame.
-        throw isOutage(error) ? new PauseRequest(reason) : error;
-      }
-      const next = error instanceof Stopped ? { reason: error.why, command: error.command } : {};
-      end(fate("dead-letter", { reason, ...next }), "");
-      throw isPermanent(error)
-        ? error
-        : new PermanentFailure("no attempt is left", { cause: error });
+      run.seen.set(label, { ...job, reason });
+      tell(job.id, error instanceof Deferral ? reason : "");
+      const isForTheWorker = thrown instanceof AgentFailure || isPermanent(error) ||
+        error instanceof Deferral || error instanceof PauseRequest ||
+        isAgentqError(error, "command-not-started", "current-directory-gone");
+      if (isPermanent(error)) faults.clear();
+      else context.stopping!.throwIfAborted();
+      throw isForTheWorker || context.signal.aborted ? error : await afterFault(label, error);
+    } finally {
+      running--;
     }
   };
 }
-
-const isOutage = (error: unknown): boolean =>
-  isAgentqError(error) && error.retryable && isOfOrigin(error);

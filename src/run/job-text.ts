@@ -1,21 +1,18 @@
-/** Reads a job's text. Only its title and a digest are published. */
+/** Reads a job's text. Only its title is published. */
 import { withoutSkipMarkers } from "../landing/integrate/skip-ci.ts";
 import { hash } from "../platform/hash.ts";
 import { PermanentFailure } from "../queuefs/worker/reason.ts";
 import { withoutSecrets } from "../secrets/redactor.ts";
+import { type AfterLine, afterLines, isAfterLine } from "./after-lines.ts";
 
 export interface JobText {
   readonly text: string;
-  /** The keys of its `After:` lines. */
-  readonly after: readonly string[];
-  /** Tells this job from another that has had its id. */
-  readonly digest: string;
-  /** The commit message. */
-  readonly message: string;
+  readonly after: readonly AfterLine[];
+  /** The commit's title. */
+  readonly title: string;
 }
 
 const MAX_TITLE = 200;
-const AFTER = /^After:\s*([\w.-]+)\s*$/;
 /** The default keywords with which GitHub, GitLab and Gitea close or reopen an issue. */
 const VERB =
   "clos(?:e[sd]?|ing)|fix(?:e[sd]|ing)?|resolv(?:e[sd]?|ing)|implement(?:s|ed|ing)?|reopen(?:s|ed)?";
@@ -30,14 +27,14 @@ export function withoutOrders(text: string): string {
   return plain;
 }
 
-/** The digest in a commit message of `readJob`. An agent's own message has none. */
-export const digestIn = (message: string): string | undefined =>
-  /^Job-Digest: (\w+)$/m.exec(message)?.[1];
+/** Stands in for the token of a message that has none. */
+export const digestOf = (data: Uint8Array | null): string =>
+  hash("sha256", new TextDecoder().decode(data ?? undefined).trim()).slice(0, 12);
 
 /** @throws {PermanentFailure} if the text has no title that can be published */
 export function readJob(text: string): JobText {
-  const lines = text.split("\n");
-  const first = lines.find((line) => line.trim() !== "" && !AFTER.test(line));
+  const lines = text.split(/\r\n?|\n/);
+  const first = lines.find((line) => line.trim() !== "" && !isAfterLine(line));
   if (first === undefined) throw new PermanentFailure("the job has no text");
   if (withoutSecrets(first) !== first) {
     throw new PermanentFailure(
@@ -45,11 +42,5 @@ export function readJob(text: string): JobText {
     );
   }
   const title = first.replace(/\p{Cc}/gu, " ").trim().slice(0, MAX_TITLE).toWellFormed();
-  const digest = hash("sha256", text.trim()).slice(0, 12);
-  return {
-    text,
-    after: lines.flatMap((line) => AFTER.exec(line)?.[1] ?? []),
-    digest,
-    message: `${withoutOrders(title)}\n\nJob-Digest: ${digest}`,
-  };
+  return { text, after: afterLines(lines), title: withoutOrders(title) };
 }

@@ -1,18 +1,21 @@
 /** Takes one job from its text to the end of its task. It performs the steps that decide.ts chooses. */
 import { spell } from "../advice/spell.ts";
 import { type AgentqError, type ErrorCode, isAgentqError } from "../errors.ts";
-import { ORIGIN_ERRORS } from "../errors/origin.ts";
 import type { Client } from "../landing/client/commands/mod.ts";
 import type { TaskStatusDocument } from "../landing/client/commands/presentation.ts";
-import { identityLine } from "../landing/clone/working-copy/identity.ts";
+import { CHANGES_REQUESTED } from "../landing/queue/chain/decision-text.ts";
+import { systemClock } from "../platform/clock.ts";
 import { PauseRequest, PermanentFailure } from "../queuefs/worker/reason.ts";
-import { afterRefusal, afterStop, INTERRUPTED, promptOf } from "./briefing.ts";
-import { dropLocalWork, inClone, removeClone } from "./clones.ts";
-import { decide, type Facts, hasLanded, newestTicket, repairsUsed } from "./decide.ts";
+import { afterRefusal, afterStop, afterStrayWork, INTERRUPTED, promptOf } from "./briefing.ts";
+import { flagsFor, inClone } from "./clones.ts";
+import { decide, type Facts, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
-import { digestIn, type JobText } from "./job-text.ts";
-import { hasStrayLink, hidesFiles, removeUntracked, resetSettings } from "./leftovers.ts";
-import type { Note, Slot } from "./slots.ts";
+import { isFault } from "./faults.ts";
+import type { JobText } from "./job-text.ts";
+import { trailerOf } from "./ownership.ts";
+import { workBeyondTask, workOutsideHead } from "./stray-work.ts";
+import { REASONS } from "./withdrawal.ts";
+import type { Workplace } from "./workplace.ts";
 
 /** The stops of `submit` that an edit can answer. Every other question is left to a person. */
 const FOR_THE_AGENT: readonly ErrorCode[] = [
@@ -26,6 +29,17 @@ const FOR_THE_AGENT: readonly ErrorCode[] = [
   "needs-sync",
 ];
 
+/** The stops of `submit` after which the key's task decides. */
+const OF_THE_TASK: readonly ErrorCode[] = [
+  "nothing-to-commit",
+  "task-taken",
+  "task-cancelled",
+  "key-conflict",
+];
+
+/** `cancel` stops a waiting ticket first, and records its reason up to this much later. */
+const REASON_LAG_MS = 2000;
+
 const UNCHECKED = "its task has landed, and no check ran on it";
 
 /** The options of `submit` that concern its checks. */
@@ -35,21 +49,17 @@ export type CheckOptions = Pick<
 >;
 
 export interface JobContext {
-  readonly id: string;
   readonly job: JobText;
-  readonly slot: Slot;
-  /** A client of the slot's clone. */
-  readonly client: Client;
+  readonly place: Workplace;
   readonly checks: CheckOptions;
   readonly maxRepairs: number;
-  /** Whether an earlier delivery of this job may have made its task. */
-  readonly isResumed: boolean;
-  /** The earliest time at which the job is known to have been in its queue. */
-  readonly waitingSince: number;
+  /** The key's task. The job's own claim is not shown. @throws {Stopped} if the task is another job's */
+  readTask(): Promise<TaskStatusDocument | null>;
   /** @throws if the job may start no further agent */
   assertMayRun(): void;
-  runAgent(prompt: string): Promise<void>;
-  prepareClone(): Promise<void>;
+  /** @throws if the job has been cancelled, or has gone to another worker */
+  assertHeld(): Promise<void>;
+  runAgent(prompt: string, task: TaskStatusDocument | null): Promise<void>;
   firstObstacle(): Promise<Obstacle | null>;
   onStep(text: string): void;
   warn(text: string): void;
@@ -57,98 +67,70 @@ export interface JobContext {
 
 export type Ending =
   | { readonly obstacle: Obstacle }
-  /** `leftOut` is the command that shows edits which the task lacks. */
-  | { readonly task: TaskStatusDocument; readonly leftOut?: string | undefined };
+  /** `leftOut` describes the work in the clone that the task lacks. */
+  | { readonly task: TaskStatusDocument; readonly leftOut: readonly string[] };
 
 /** A dead letter that has a next step of its own. */
 export class Stopped extends PermanentFailure {
   readonly why: string;
   readonly command: string;
+  readonly outcome: "dead-letter" | "incomplete";
 
-  constructor(why: string, command: string) {
+  constructor(why: string, command: string, outcome: Stopped["outcome"] = "dead-letter") {
     super(`${why}\nNext, run: ${command}`);
     this.why = why;
     this.command = command;
+    this.outcome = outcome;
   }
 }
 
-export const isOfOrigin = (error: unknown): boolean =>
-  isAgentqError(error) && error.code in ORIGIN_ERRORS;
-
-export const taskOrNull = (client: Client, key: string): Promise<TaskStatusDocument | null> =>
-  client.task({ key }).catch((error) =>
-    isAgentqError(error, "task-unknown") ? null : Promise.reject(error)
-  );
-
 /** @throws {PermanentFailure} if the job cannot land */
 export async function runJob(context: JobContext): Promise<Ending> {
-  const { id: key, job, slot, client, checks, maxRepairs, onStep } = context;
+  const { job, place, checks, readTask, onStep } = context;
+  const { record, use } = place;
+  const { id: key, token } = record.current;
   const { verifyCmd: _command, verifyTimeout: _timeout, ...lander } = checks;
-  const head = (): string | null => inClone(slot.directory, (clone) => clone.head().oid);
-  const inSlot = { repo: slot.directory, remote: null };
-  /** The note of edits that cannot join the task. It goes on reserving the slot for them. */
-  let leftOut: Note | undefined;
-  let ownsKey = context.isResumed;
-  /** Whether the clone has been reset for this delivery. Later ignored files are the job's own. */
-  let isReset = false;
+  const head = (): string | null => inClone(record.current.clone!, (clone) => clone.head().oid);
+  const hasEdits = async (): Promise<boolean> =>
+    (await use((client) => client.diff())).files.length > 0;
+
+  async function needClone(): Promise<void> {
+    if (record.current.clone === null || record.current.isSpoiled) await place.renewClone();
+  }
 
   async function runAgent(task: TaskStatusDocument | null): Promise<void> {
-    const { briefing } = slot.note;
+    const { briefing } = record.current;
     try {
-      await context.runAgent(promptOf(briefing, job.text));
+      await context.runAgent(promptOf(briefing, job.text), task);
     } catch (error) {
       if (error instanceof PauseRequest) {
-        slot.record({ stage: "unfinished", briefing: briefing || INTERRUPTED });
+        record.update({ stage: "unfinished", briefing: briefing || INTERRUPTED });
         throw error;
       }
       // An agent may fail after it has submitted by itself. Then its task decides.
-      if (newestTicket(await taskOrNull(client, key)) !== newestTicket(task)) {
-        return slot.record({ stage: "idle" });
+      if (newestTicket(await readTask()) !== newestTicket(task)) {
+        return record.update({ stage: "idle" });
       }
-      slot.record({ stage: task === null ? "idle" : "failed" });
+      record.update({ stage: task === null ? "idle" : "failed", isSpoiled: true });
       throw error;
     }
-    slot.record({ stage: "finished" });
-  }
-
-  /** Makes the clone like a fresh one. Returns the tip. */
-  async function resetClone(): Promise<string | null> {
-    async function start() {
-      await context.prepareClone();
-      resetSettings(slot.directory);
-      if (inClone(slot.directory, hidesFiles)) throw new Error("the index hides files");
-      const started = await client.start();
-      if (inClone(slot.directory, hasStrayLink)) throw new Error("a link has replaced a file");
-      return started;
-    }
-    const { head: tip, branch } = await start().catch((error) => {
-      if (isOfOrigin(error) || isAgentqError(error, "interrupted")) throw error;
-      // An agent can leave its clone in any state, as with a lock file or amid a rebase.
-      removeClone(slot.directory);
-      return start();
-    });
-    inClone(slot.directory, (clone) => {
-      identityLine(clone.config, "author");
-      dropLocalWork(clone, branch!);
-      removeUntracked(clone);
-    });
-    isReset = true;
-    return tip;
+    record.update({ stage: "finished" });
   }
 
   async function begin(): Promise<void> {
     context.assertMayRun();
+    await place.renewClone();
     onStep("the agent is working");
-    const base = await resetClone();
-    ownsKey = true;
-    slot.setBegun(true);
-    slot.record({ stage: "running", ticket: null, base, repairs: 0, briefing: "" });
+    record.update({
+      ...{ stage: "running", ticket: null, base: head(), repairs: 0, briefing: "" },
+      ...{ hasBegun: true, wasReminded: false },
+    });
     await runAgent(null);
   }
 
   /** Returns null if another clone has been quicker. */
-  const reopen = (task: TaskStatusDocument) =>
-    client.reopen(task.number).then(
+  const reopen = ({ number, ended }: TaskStatusDocument) =>
+    use((client) => client.reopen(number, { revive: ended?.reason === REASONS.dead })).then(
       (reopened) => reopened.outcome === "reopened" ? reopened : null,
       (error) => isAgentqError(error, "task-taken") ? null : Promise.reject(error),
     );
@@ -156,101 +138,107 @@ export async function runJob(context: JobContext): Promise<Ending> {
   async function repair(task: TaskStatusDocument, facts: Facts): Promise<void> {
     context.assertMayRun();
     const ticket = newestTicket(task);
-    const hasBegun = slot.note.stage !== "idle" && slot.note.ticket === ticket;
-    const repairs = hasBegun ? slot.note.repairs : repairsUsed(facts) + 1;
+    const hasBegun = facts.note.stage !== "idle" && facts.note.ticket === ticket;
+    const repairs = hasBegun ? facts.note.repairs : repairsUsed(facts) + 1;
     onStep(`the agent is repairing task ${task.number} (${task.reason})`);
-    if (hasBegun ? slot.note.stage === "failed" : !isReset) await resetClone();
-    // The note comes first, so that the job returns to the slot that has the claim.
-    slot.record({ stage: "running", ticket, repairs });
-    const { result } = await client.show(task.ticket);
+    await needClone();
+    record.update({ stage: "running", ticket, repairs });
+    const { result } = await use((client) => client.show(task.ticket));
     const reopened = await reopen(task);
-    if (reopened === null) return slot.record({ stage: "idle", repairs: repairs - 1 });
-    slot.record({ briefing: afterRefusal(reopened, result) });
+    if (reopened === null) return record.update({ stage: "idle", repairs: repairs - 1 });
+    const request = task.ended?.reason?.startsWith(CHANGES_REQUESTED) ? task.ended.reason : null;
+    record.update({ briefing: afterRefusal(reopened, result, request) });
     await runAgent(task);
   }
 
   function changedNothing(): Error {
-    slot.record({ stage: "running" });
+    record.update({ stage: "running" });
     return new PermanentFailure("the agent changed nothing");
   }
 
   async function submit(task: TaskStatusDocument | null, facts: Facts): Promise<void> {
-    const isSubmitted = newestTicket(task) !== slot.note.ticket;
-    const hasEdits = (await client.diff()).files.length > 0;
-    if (task === null && !hasEdits && head() === slot.note.base) throw changedNothing();
-    if (isSubmitted && !hasEdits && task?.tickets.some((one) => one.candidate === head())) {
-      return slot.record({ stage: "idle" });
-    }
+    const { ticket: before, base, wasReminded } = record.current;
+    const clone = record.current.clone!;
+    const ticket = newestTicket(task);
+    const isSubmitted = ticket !== before;
     // A repair inherits its message. In the task's own clone, the same title marks one.
-    const message = task === null ? job.message : isSubmitted ? task.title : undefined;
+    const title = task === null ? job.title : isSubmitted ? task.title : undefined;
+    const message = task === null ? `${title}\n\n${trailerOf(token)}` : title;
+    const { verifyCmd } = checks;
+    /** The clone keeps the work, and this command asks the question again, with its answers. */
+    const command = spell("submit", { message: title, key, verifyCmd }, flagsFor(clone));
+    const isEdited = await hasEdits();
+    if (isSubmitted && !isEdited && task?.tickets.some((one) => one.candidate === head())) {
+      return record.update({ stage: "idle" });
+    }
+    const strays = isSubmitted ? [] : inClone(clone, (opened) => workOutsideHead(opened, task));
+    if (strays.length > 0 && wasReminded) {
+      const why = `nothing was submitted, because the agent left work in ${strays.join(", ")}`;
+      throw new Stopped(why, command, "incomplete");
+    }
+    if (strays.length > 0) {
+      const briefing = afterStrayWork(strays);
+      return record.update({ stage: "unfinished", briefing, wasReminded: true });
+    }
+    if (task === null && !isEdited && head() === base) throw changedNothing();
+    await context.assertHeld();
     let stop: Pick<AgentqError, "message" | "hint">;
     try {
-      const result = await client.submit({ ...checks, key, message, noWait: true });
-      if (
-        result.ticket !== null && newestTicket(await taskOrNull(client, key)) !== slot.note.ticket
-      ) {
-        return slot.record({ stage: "idle" });
+      const result = await use((client) =>
+        client.submit({ ...checks, key, message, noWait: true })
+      );
+      if (result.ticket !== null && newestTicket(await readTask()) !== before) {
+        return record.update({ stage: "idle" });
       }
       stop = { message: result.reason, hint: result.report };
     } catch (error) {
-      if (!isAgentqError(error) || error.retryable || isOfOrigin(error)) throw error;
-      const { code } = error;
-      if (code === "io-error") throw error;
-      if (code === "nothing-to-commit" && !isSubmitted) throw changedNothing();
-      if (["nothing-to-commit", "task-taken", "task-cancelled"].includes(code)) {
-        return slot.record({ stage: "idle" });
+      if (!isAgentqError(error, ...FOR_THE_AGENT)) {
+        if (!isAgentqError(error) || isFault(error)) throw error;
+        const now = await readTask();
+        const isUnchanged = newestTicket(now) === before && now?.state !== "cancelled";
+        if (isAgentqError(error, "nothing-to-commit", "task-cancelled") && isUnchanged) {
+          throw changedNothing();
+        }
+        if (now === null || !OF_THE_TASK.includes(error.code)) {
+          throw new Stopped(error.message, command);
+        }
+        return record.update({ stage: "idle" });
       }
-      if (code === "key-conflict" && await taskOrNull(client, key) !== null) {
-        leftOut = slot.note;
-        return;
-      }
-      if (!FOR_THE_AGENT.includes(code)) throw stopped(error.message);
       stop = error;
     }
-    if (repairsUsed(facts) >= maxRepairs) throw stopped(stop.message);
+    if (repairsUsed(facts) >= facts.maxRepairs) throw new Stopped(stop.message, command);
     const repairs = repairsUsed(facts) + 1;
-    const ticket = newestTicket(task);
-    slot.record({ stage: "unfinished", ticket, repairs, briefing: afterStop(stop) });
-
-    /** The slot keeps the work, and the command asks the question again, with its answers. */
-    function stopped(why: string): Stopped {
-      const { verifyCmd } = checks;
-      const title = message?.split("\n")[0];
-      return new Stopped(why, spell("submit", { message: title, key, verifyCmd }, inSlot));
-    }
+    record.update({ stage: "unfinished", ticket, repairs, briefing: afterStop(stop) });
   }
 
   /** Returns false if the task has to wait for a repair of the branch. */
   async function requeue(task: TaskStatusDocument): Promise<boolean> {
-    await client.land({ ...lander, max: 1 });
-    const now = await client.task({ key });
-    if (newestTicket(now) !== newestTicket(task) || now.needs !== task.needs) return true;
+    await needClone();
+    await use((client) => client.land({ ...lander, max: 1 }));
+    const now = await readTask();
+    if (newestTicket(now) !== newestTicket(task) || now?.needs !== task.needs) return true;
     if (task.needs === "branch") return false;
     // `land` leaves a task that has to be rebased.
-    if (await reopen(task)) slot.record({ stage: "finished", ticket: newestTicket(task) });
+    if (await reopen(task)) record.update({ stage: "finished", ticket: newestTicket(task) });
     return true;
   }
 
-  /** @throws {Stopped} unless a record shows that the task is this job's, and not that of an earlier job with its id */
-  function assertOwn(task: TaskStatusDocument): void {
-    const digest = digestIn(task.message);
-    const isEarlier = hasLanded(task) && (task.endedAt ?? 0) < context.waitingSince;
-    ownsKey = digest === job.digest ? ownsKey || !isEarlier : ownsKey && digest === undefined;
-    if (ownsKey) return;
-    throw new Stopped(
-      `task ${task.number} has used this id, so the agent did not run. See whether it is this job's. Another job needs a new id`,
-      spell("show", task.ticket),
-    );
+  async function leftOutOf(task: TaskStatusDocument): Promise<string[]> {
+    const { clone, isSpoiled } = record.current;
+    if (clone === null || isSpoiled) return [];
+    const isEdited = await hasEdits();
+    return inClone(clone, (opened) => workBeyondTask(opened, task, isEdited));
   }
 
-  for (;;) {
-    const task = await taskOrNull(client, key);
-    if (task !== null) assertOwn(task);
-    const note = slot.note === leftOut ? { ...leftOut, stage: "idle" as const } : slot.note;
+  for (let hasWaitedForReason = false;;) {
+    const task = await readTask();
+    const note = record.current;
+    // A retry must reach the agent, even if no repairs are allowed.
+    const maxRepairs = Math.max(context.maxRepairs, Number(note.retriedAt !== null));
     const facts: Facts = { task, note, maxRepairs };
     const step = decide(facts);
     const isOver = ["acknowledge", "give-up", "defer", "wait"].includes(step);
-    if (isOver && note.stage !== "idle") slot.record({ stage: "idle" });
+    if (isOver && note.stage !== "idle") record.update({ stage: "idle" });
     switch (step) {
       case "begin": {
         const obstacle = await context.firstObstacle();
@@ -269,10 +257,13 @@ export async function runJob(context: JobContext): Promise<Ending> {
       case "repair":
         await repair(task!, facts);
         break;
-      case "wait":
+      case "wait": {
         onStep(`task ${task!.number} is queued`);
-        if ((await client.wait({ ...lander, key })).unchecked) context.warn(UNCHECKED);
+        await needClone();
+        const { unchecked } = await use((client) => client.wait({ ...lander, key }));
+        if (unchecked) context.warn(UNCHECKED);
         break;
+      }
       case "requeue":
         if (await requeue(task!)) break;
         return { obstacle: { what: "a repair of the branch", isTemporary: false } };
@@ -284,10 +275,14 @@ export async function runJob(context: JobContext): Promise<Ending> {
         return { obstacle: { what, isTemporary: claimedBy !== null } };
       }
       case "acknowledge":
-        slot.setBegun(false);
-        return { task: task!, leftOut: leftOut && spell("wait", inSlot) };
+        return { task: task!, leftOut: await leftOutOf(task!) };
       case "give-up": {
-        const { number, ticket, state, reason, onBranch } = task!;
+        const { number, ticket, state, reason, onBranch, ended } = task!;
+        if (state === "cancelled" && !ended?.by && !hasWaitedForReason) {
+          hasWaitedForReason = true;
+          await systemClock.sleep(REASON_LAG_MS);
+          break;
+        }
         const why = onBranch === false ? "was undone" : `has not landed: ${reason ?? state}`;
         throw new Stopped(`task ${number} ${why}`, spell("show", ticket));
       }

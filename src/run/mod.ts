@@ -1,17 +1,17 @@
 /**
  * `run` joins a job queue to the landing queue. A job holds its message until its task ends.
  *
- *   message ─▶ slot ─▶ agent ─▶ submit with the id as key ─▶ wait ─▶ acknowledge
- *                        ▲                                     │
- *                        └────────────── reopen ◀── refused ◀──┘
+ *   message ─▶ clone ─▶ agent ─▶ submit with the id as key ─▶ wait ─▶ acknowledge
+ *                         ▲                                     │
+ *                         └────────────── reopen ◀── refused ◀──┘
  *
  * Begin with decide.ts, which has the rules.
  */
+import { join } from "node:path";
 import { withCallerFlags } from "../advice/spell.ts";
 import { isAgentqError } from "../errors.ts";
 import { queueFlagsOf } from "../landing/client/call/caller.ts";
 import { createContext, repositoryOpener } from "../landing/client/call/context.ts";
-import { createClient } from "../landing/client/commands/mod.ts";
 import { identityLine } from "../landing/clone/working-copy/identity.ts";
 import { absolutePath } from "../platform/fs/directory.ts";
 import { checkArgument } from "../queuefs/arguments.ts";
@@ -19,13 +19,17 @@ import { commandHandler } from "../queuefs/command-handler.ts";
 import type { QueueBackend } from "../queuefs/contract.ts";
 import { checkQueueList } from "../queuefs/names.ts";
 import { startWorker } from "../queuefs/worker.ts";
-import { inClone, prepareClone, sourceOf } from "./clones.ts";
+import { openCache } from "./cache.ts";
+import { cleanUp, closeVanished } from "./cleanup.ts";
 import { createDeferrals } from "./deferral.ts";
-import { createHandler, type Setup } from "./handler.ts";
+import { createHandler } from "./handler.ts";
+import { keptSlots } from "./old-slots.ts";
 import { checkRun, type RunOptions } from "./options.ts";
+import { openRecords } from "./records.ts";
+import { labelOf, type Run } from "./run.ts";
 import type { RunDocument } from "./schema.ts";
-import { openSlots } from "./slots.ts";
-import { type Run, summarize } from "./summary.ts";
+import { clientIn, sourceOf } from "./source.ts";
+import { summarize } from "./summary.ts";
 
 export type { RunEvent, RunOptions } from "./options.ts";
 export type { JobReport, RunDocument } from "./schema.ts";
@@ -62,65 +66,59 @@ export async function runJobs(
   const state = options.state && absolutePath(options.state);
   const opener = repositoryOpener(repo);
   const context = createContext({ repo, remote, branch, namespace, state }, opener, signal, SILENT);
-  const caller = createClient({ repo, remote, branch, namespace, state });
   try {
-    // The agent runs in a slot, but its path is the caller's.
+    // The agent runs in its clone, but its path is the caller's.
     const argv = agent.with(0, agent[0]!.includes("/") ? absolutePath(agent[0]!) : agent[0]!);
     const { failStatus = 65, pauseStatus = 75 } = options.agent ?? {};
     const how = { ...options.agent, failStatus, pauseStatus };
     // Each of these fails before a job is taken.
     commandHandler(queues[0]!, argv, how);
-    await context.origin();
-    const deferrals = createDeferrals(backend, queues);
-    const jobs = new Map((await deferrals.messages()).map(({ id, queue }) => [id, { queue }]));
+    const origin = await context.origin();
+    await origin.refs([`${context.namespace}/`], signal);
     const source = sourceOf(context);
-    const setup: Setup = {
-      ...{ argv, source, takeSlot: openSlots(source.slots) },
-      options: { ...options, state, agent: how },
-      clientFor: ({ id, ...settings }) =>
-        createClient({
-          ...{ branch, namespace, state, ...settings },
-          onProgress: (event) => options.onProgress?.({ ...event, id }),
-        }),
-    };
-    await checkIdentity(setup, signal);
+    identityLine(source.config, "author");
+    const cache = openCache(source, await origin.objectFormat?.(signal) ?? undefined);
+    const deferrals = createDeferrals(backend, queues);
+    const clientOptions = { branch, namespace, state };
     const run: Run = {
-      ...{ backend, queues, deferrals, jobs, client: caller, beganAt: Date.now() },
-      countsAllDeadLetters: options.failOnDeadLetters === true,
+      ...{ backend, queues, argv, source, cache, deferrals, clientOptions, beganAt: Date.now() },
+      options: { ...options, state, agent: how },
+      records: openRecords(join(source.directory, "records"), backend.identity()),
+      use: clientIn(cache, clientOptions),
+      seen: new Map((await deferrals.messages()).map(({ queue, id, token }) => [
+        labelOf({ queue, id }),
+        { queue, id, token },
+      ])),
     };
     return await withCallerFlags(() => queueFlagsOf(context), async () => {
-      await work(run, setup, signal);
+      await closeVanished(run);
+      await work(run, signal);
+      await closeVanished(run);
+      for (const { id, clone } of keptSlots(source)) {
+        const text =
+          `an earlier version has kept this job's edits in ${clone}. Once you no longer need them, delete ${clone}.json`;
+        options.onProgress?.({ kind: "warn", id, text });
+      }
+      cleanUp(run);
       return await summarize(run);
     });
   } finally {
-    await caller.close();
     context.close();
     opener.close();
   }
 }
 
-/** Makes the first clone, which also shows that the origin can be read. */
-async function checkIdentity(setup: Setup, signal: AbortSignal): Promise<void> {
-  const slot = setup.takeSlot({ id: "", digest: "" });
-  try {
-    await prepareClone(setup.clientFor({ id: "", signal }), setup.source, slot.directory);
-    inClone(slot.directory, ({ config }) => identityLine(config, "author"));
-  } finally {
-    slot.release();
-  }
-}
-
-async function work(run: Run, setup: Setup, signal: AbortSignal): Promise<void> {
-  const { worker: given = {}, graceMs, onProgress } = setup.options;
+async function work(run: Run, signal: AbortSignal): Promise<void> {
+  const { worker: given = {}, graceMs, onProgress } = run.options;
   const stop = (): void => void worker.stop(graceMs).catch(ignore);
-  const worker = startWorker(run.backend, run.queues, createHandler(run, setup), {
+  const worker = startWorker(run.backend, run.queues, createHandler(run, stop), {
     ...given,
     create: false,
     // The handler counts the attempts, because a job whose last worker died may have landed.
     maxAttempts: Number.MAX_SAFE_INTEGER,
     onEvent(event) {
       given.onEvent?.(event);
-      if (!given.untilEmpty || event.type !== "acked") return;
+      if (!given.untilEmpty || event.type !== "released") return;
       run.deferrals.isStuck().then((isStuck) => isStuck && stop(), ignore);
     },
   });

@@ -12,6 +12,7 @@ import type { Settings } from "../landing/client/call/context.ts";
 import type { CommandHandlerOptions } from "../queuefs/command-handler.ts";
 import type { WorkerOptions } from "../queuefs/worker.ts";
 import type { CheckOptions } from "./job.ts";
+import type { RunDocument } from "./schema.ts";
 
 /** `step`: a job has reached a new step. `end`: the worker has let go of it. The other kinds come from the landing queue's client. */
 export interface RunEvent extends Omit<ProgressEvent, "kind"> {
@@ -33,6 +34,8 @@ export interface RunOptions extends Settings {
   readonly signal?: AbortSignal | undefined;
   readonly graceMs?: number | undefined;
   readonly onProgress?: ((event: RunEvent) => void) | undefined;
+  /** Receives the document before its jobs count as reported. If it throws, the next run reports them again. */
+  readonly onResult?: ((document: RunDocument) => unknown) | undefined;
 }
 
 // The worker, the handler and the client validate the parts that they get.
@@ -44,6 +47,7 @@ const runOptions = z.strictObject({
   agent: part,
   checks: part,
   failOnDeadLetters: z.optional(z.boolean()),
+  onResult: callback(),
   graceMs: z.optional(z.number().check(z.gte(0))),
 });
 

@@ -1,7 +1,7 @@
 /** The `--json` document of `run`. */
 import * as z from "zod/mini";
 
-const jobReport = z.object({
+export const jobReport = z.object({
   id: z.string(),
   queue: z.string(),
   outcome: z.enum([
@@ -17,6 +17,8 @@ const jobReport = z.object({
   landedAt: z.nullable(z.number()),
   reason: z.nullable(z.string()),
   command: z.nullable(z.string()),
+  /** The clone that keeps the job's edits. */
+  clone: z.nullable(z.string()),
 });
 
 export const runDocument = z.object({

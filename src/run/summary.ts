@@ -1,20 +1,23 @@
-/** Says what has become of each job of a run, also of those that another worker has taken. */
+/** Says what has become of each job of a run, and of each job that ended badly in a run that reported nothing. */
 import { spell } from "../advice/spell.ts";
-import type { Client } from "../landing/client/commands/mod.ts";
 import type { TaskStatusDocument } from "../landing/client/commands/presentation.ts";
-import type { QueueBackend } from "../queuefs/contract.ts";
+import { quietly } from "../platform/quietly.ts";
+import type { DeadLetter } from "../queuefs/contract.ts";
 import { hasLanded } from "./decide.ts";
-import type { Deferrals } from "./deferral.ts";
-import { taskOrNull } from "./job.ts";
+import { isOwnTask, taskOrNull } from "./ownership.ts";
+import type { JobRecord } from "./records.ts";
+import { labelOf, type Run, type SeenJob } from "./run.ts";
 import type { JobReport, RunDocument } from "./schema.ts";
 
-export type Fate = Omit<JobReport, "id" | "queue">;
+export type Fate = Omit<JobReport, "id" | "queue" | "clone">;
 
 export const fate = (outcome: Fate["outcome"], more: Partial<Fate> = {}): Fate => ({
   outcome,
   ...{ task: null, landedAt: null, reason: null, command: null },
   ...more,
 });
+
+const isGood = ({ outcome }: Fate): boolean => outcome === "landed" || outcome === "landed-earlier";
 
 /** The fate of a job that has left its queue, and is no dead letter. */
 export function fateOfTask(task: TaskStatusDocument | null, beganAt: number): Fate {
@@ -28,38 +31,87 @@ export function fateOfTask(task: TaskStatusDocument | null, beganAt: number): Fa
   return fate(isEarlier ? "landed-earlier" : "landed", { task: number, landedAt: endedAt });
 }
 
-export interface Run {
-  readonly backend: QueueBackend;
-  readonly queues: readonly string[];
-  readonly deferrals: Deferrals;
-  readonly client: Client;
-  readonly beganAt: number;
-  /** The jobs that were waiting at the start, or have been delivered since. */
-  readonly jobs: Map<string, { readonly queue: string; readonly fate?: Fate }>;
-  readonly countsAllDeadLetters: boolean;
+/** The fate of a job whose end no worker of this host has seen. */
+export async function fateElsewhere(
+  run: Run,
+  job: SeenJob & Partial<Pick<JobRecord, "task" | "hasBegun">>,
+  letter: DeadLetter | undefined,
+): Promise<Fate> {
+  if (letter !== undefined) return fate("dead-letter", { reason: letter.reason });
+  const task = await taskOrNull(run.use, job.id);
+  if (task === null) return fateOfTask(null, run.beganAt);
+  // Without a token, the worker that has acknowledged the job was the only one that could tell.
+  const isNew = task.updatedAt >= run.beganAt;
+  const isOwn = job.token === undefined
+    ? isNew
+    : await isOwnTask(run.cache, task, { task: null, hasBegun: isNew, ...job, token: job.token });
+  return fateOfTask(isOwn ? task : null, run.beganAt);
 }
 
+export const recordsOf = ({ records, queues }: Run): JobRecord[] =>
+  records.list().flatMap((one) =>
+    one?.backend === records.backend && queues.includes(one.queue) ? one : []
+  );
+
+export const lettersOf = async ({ backend, queues }: Run): Promise<DeadLetter[]> =>
+  (await Promise.all(queues.map((queue) => backend.failed.list(queue)))).flat();
+
 export async function summarize(run: Run): Promise<RunDocument> {
-  const { backend, jobs } = run;
-  const waiting = new Map((await run.deferrals.messages()).map(({ id, queue }) => [id, queue]));
-  const letters = (await Promise.all(run.queues.map((queue) => backend.failed.list(queue)))).flat();
-  for (const [id, queue] of waiting) jobs.set(id, { ...jobs.get(id), queue });
-  for (const { id, queue } of run.countsAllDeadLetters ? letters : []) {
-    if (!jobs.has(id)) jobs.set(id, { queue });
+  const { beganAt, seen, options } = run;
+  const waiting = await run.deferrals.messages();
+  const letters = await lettersOf(run);
+  const records = recordsOf(run);
+  /** Whether the message or dead letter is that of the job. Without a token, only the id can tell. */
+  const isOf = (job: SeenJob) => (one: Omit<SeenJob, "reason">): boolean =>
+    labelOf(one) === labelOf(job) && (!one.token || !job.token || one.token === job.token);
+  const reports: (JobReport & Pick<SeenJob, "token">)[] = [];
+  function add({ id, queue, token }: SeenJob, fate: Fate, clone: string | null = null): void {
+    reports.push({ id, queue, ...fate, clone, token });
   }
 
-  async function fateOf(id: string, known: Fate | undefined): Promise<Fate> {
-    if (waiting.has(id)) return known?.outcome === "unfinished" ? known : fate("unfinished");
-    if (known !== undefined && !["unfinished", "approval"].includes(known.outcome)) return known;
-    const letter = letters.findLast((one) => one.id === id);
-    const dead = letter && fate("dead-letter", { reason: letter.reason });
-    if (dead && (letter.failedAt ?? 0) >= run.beganAt) return dead;
-    const ofTask = fateOfTask(await taskOrNull(run.client, id), run.beganAt);
-    return ofTask.outcome === "removed" ? dead ?? ofTask : ofTask;
+  for (const job of waiting) {
+    if (reports.some(isOf(job))) continue;
+    const reason = seen.get(labelOf(job))?.reason ?? null;
+    add(job, fate("unfinished", { reason }), records.find(isOf(job))?.clone);
+  }
+  const due = records.filter((record) => {
+    const { ending } = record;
+    if (ending === null || waiting.some(isOf(record))) return false;
+    const isOfThisRun = ending.at >= beganAt && seen.has(labelOf(record));
+    return isOfThisRun || !ending.isReported && !isGood(ending.fate);
+  }).sort((a, b) => a.ending!.at - b.ending!.at);
+  for (const record of due) {
+    const { fate: recorded } = record.ending!;
+    // A person may have approved the task since, or another host may have retried the job.
+    const isOutdated = recorded.outcome === "approval" ||
+      recorded.outcome === "dead-letter" && !letters.some(isOf(record));
+    const now = isOutdated ? await fateElsewhere(run, record, undefined) : recorded;
+    add(
+      record,
+      now.outcome === "removed" && recorded.outcome !== "approval" ? recorded : now,
+      record.clone,
+    );
+  }
+  for (const job of [...seen.values(), ...options.failOnDeadLetters ? letters : []]) {
+    if (reports.some(isOf(job))) continue;
+    const letter = letters.findLast((one) =>
+      isOf(job)(one) && (one === job || one.token || (one.failedAt ?? Infinity) >= beganAt)
+    );
+    add(job, await fateElsewhere(run, job, letter), records.find(isOf(job))?.clone);
   }
 
-  const reports: JobReport[] = [];
-  for (const [id, { queue, fate }] of jobs) reports.push({ id, queue, ...await fateOf(id, fate) });
-  const ok = reports.every(({ outcome }) => outcome === "landed" || outcome === "landed-earlier");
-  return { schema: "agentq.run/1", ok, jobs: reports };
+  const order = [...seen.keys()];
+  const jobs = reports.map(({ token: _token, ...report }) => report)
+    .sort((a, b) => order.indexOf(labelOf(a)) - order.indexOf(labelOf(b)));
+  const document: RunDocument = { schema: "agentq.run/1", ok: jobs.every(isGood), jobs };
+  await options.onResult?.(document);
+  for (const record of records) {
+    const { ending, clone } = record;
+    if (ending === null || waiting.some(isOf(record))) continue;
+    const isDone = isGood(ending.fate) && clone === null;
+    if (!isDone && !due.includes(record)) continue;
+    const reported = { ...record, ending: { ...ending, isReported: true } };
+    quietly(() => run.records.replace(record, isDone ? null : reported));
+  }
+  return document;
 }

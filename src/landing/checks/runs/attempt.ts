@@ -146,7 +146,7 @@ function processesOf(attempt: AttemptRecord, holdsCheckout: boolean): number[] |
   return listEnvironments()?.filter(belongs).map(({ pid }) => pid) ?? null;
 }
 
-async function stop(find: () => number[]): Promise<void> {
+export async function stop(find: () => number[]): Promise<void> {
   for (const signal of ["SIGTERM", "SIGKILL"] as const) {
     const signalled = new Set<number>();
     for (const end = systemClock.monotonic() + STOP_MS; systemClock.monotonic() < end;) {

@@ -1,0 +1,96 @@
+/** Closes the records of jobs that have left their queue unseen, and removes the clones that nobody needs. */
+import fs from "node:fs";
+import { basename, dirname, join } from "node:path";
+import { namesIn } from "../git/files.ts";
+import { isUnowned } from "../git/worktree/worktree-lock.ts";
+import { REASONS } from "../landing/queue/chain/reasons.ts";
+import { quietly } from "../platform/quietly.ts";
+import { failureReason } from "../queuefs/worker/reason.ts";
+import { clonesOf, inClone, removeClone } from "./clones.ts";
+import { digestOf } from "./job-text.ts";
+import { taskOrNull } from "./ownership.ts";
+import { endProcesses } from "./processes.ts";
+import { endingOf, type JobRecord } from "./records.ts";
+import type { Run } from "./run.ts";
+import { hasBeenAt } from "./stray-work.ts";
+import { fateElsewhere, lettersOf, recordsOf } from "./summary.ts";
+import { landsByItself, withdraw } from "./withdrawal.ts";
+import { dropUnsent, lockClone } from "./workplace.ts";
+
+const KEPT_MS = 7 * 24 * 3600_000;
+/** A broken agent fails every job, so of the jobs that have used all attempts only the last few keep their clones. */
+const MAX_EXHAUSTED = 3;
+
+const isFree = (clone: string): boolean => isUnowned(dirname(clone), basename(clone));
+
+/** Such a job has ended on another host, or was cancelled while no worker held it. */
+export async function closeVanished(run: Run): Promise<void> {
+  const open = recordsOf(run).filter(({ ending, clone }) => !ending && (!clone || isFree(clone)));
+  if (open.length === 0) return;
+  const messages = await run.deferrals.messages();
+  const letters = await lettersOf(run);
+  for (const record of open) {
+    const isIt = (one: (typeof messages | typeof letters)[number]): boolean =>
+      one.queue === record.queue && one.id === record.id &&
+      (one.token ?? digestOf(one.data)) === record.name;
+    if (messages.some(isIt)) continue;
+    try {
+      const letter = letters.findLast(isIt);
+      if (record.clone !== null) await abandonClone(run, record, record.clone);
+      const fate = await fateElsewhere(run, record, letter);
+      run.records.replace(record, { ...record, ending: endingOf(fate) });
+    } catch (error) {
+      const text = `it has left its queue, but may still land: ${failureReason(error)}`;
+      run.options.onProgress?.({ kind: "warn", id: record.id, text });
+    }
+  }
+}
+
+/** A ticket that somebody else has made or approved since is theirs to decide. */
+async function abandonClone(run: Run, record: JobRecord, clone: string): Promise<void> {
+  await endProcesses(clone);
+  if (!fs.existsSync(join(clone, ".git"))) return;
+  await dropUnsent(run, clone);
+  const task = await taskOrNull(run.use, record.id);
+  if (task === null || !landsByItself(task)) return;
+  if (task.tickets.some(({ reason }) => reason === REASONS.approval)) return;
+  const { candidate } = task.tickets.at(-1)!;
+  if (inClone(clone, (opened) => hasBeenAt(opened, [candidate]))) {
+    await withdraw(run, record, "cancelled");
+  }
+}
+
+/** It never throws, because the next run tries again. */
+export function cleanUp({ records, source }: Run): void {
+  function remove(clone: string, isUnwanted: () => boolean): void {
+    quietly(() => {
+      const lock = lockClone(clone);
+      try {
+        if (lock !== null && isUnwanted()) removeClone(clone);
+      } finally {
+        lock?.release();
+      }
+    });
+  }
+
+  const ended = records.list().flatMap((one) => one?.ending ? { record: one, ...one.ending } : [])
+    .sort((a, b) => b.at - a.at);
+  const surplus = ended.filter(({ isExhausted }) => isExhausted).slice(MAX_EXHAUSTED);
+  for (const one of ended) {
+    const { record, fate: { outcome }, isReported } = one;
+    const isOld = Date.now() - one.at > KEPT_MS;
+    const hasLanded = outcome === "landed" || outcome === "landed-earlier";
+    if (record.clone !== null && (isOld || hasLanded || surplus.includes(one))) {
+      const now = { ...record, clone: null, stage: "idle" as const };
+      remove(record.clone, () => records.replace(record, now));
+    } else if (isOld && (isReported || hasLanded)) quietly(() => records.replace(record, null));
+  }
+  // A record that cannot be read may name any clone.
+  const isOrphan = (clone: string): boolean =>
+    records.list().every((record) => record !== null && record.clone !== clone);
+  const named = new Set(records.list().map((record) => record?.clone));
+  for (const name of namesIn(clonesOf(source)).filter((name) => !name.includes("."))) {
+    const clone = join(clonesOf(source), name);
+    if (!named.has(clone)) remove(clone, () => isOrphan(clone));
+  }
+}

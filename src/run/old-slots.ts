@@ -1,0 +1,32 @@
+/** Hands the work in the slots of an earlier release to its jobs. migrations/slots.ts has the format. */
+import fs from "node:fs";
+import { basename, join } from "node:path";
+import { namesIn, readText } from "../git/files.ts";
+import { begunFileOf, slotOfNote, type SlotWork, workOfNote } from "../migrations/slots.ts";
+import type { JobRecord } from "./records.ts";
+import type { Source } from "./source.ts";
+
+const slotsOf = ({ state, directory }: Source): string => join(state, "slots", basename(directory));
+
+/** The slots that keep work which no record has taken over. */
+export function keptSlots(source: Source): (SlotWork & { readonly clone: string })[] {
+  const slots = slotsOf(source);
+  return namesIn(slots).flatMap((file) => {
+    const name = slotOfNote(file);
+    const work = name === null ? null : workOfNote(readText(join(slots, file)) ?? "");
+    return work === null ? [] : { ...work, clone: join(slots, name!) };
+  });
+}
+
+/** The fields with which the job's record begins. */
+export function progressInSlots(source: Source, id: string, digest: string): Partial<JobRecord> {
+  const slot = keptSlots(source).find((one) => one.id === id && one.digest === digest);
+  if (slot !== undefined) return { ...slot.progress, clone: slot.clone };
+  return { hasBegun: readText(join(slotsOf(source), begunFileOf(id))) === digest };
+}
+
+/** Call it once the record is stored. The clone stays where it is, because saved submissions name its path. */
+export function releaseSlots(source: Source, { id, clone }: JobRecord): void {
+  fs.rmSync(join(slotsOf(source), begunFileOf(id)), { force: true });
+  if (clone !== null) fs.rmSync(`${clone}.json`, { force: true });
+}

@@ -1,0 +1,40 @@
+/**
+ * Tells a job's task from that of another job with the same id. Each commit of a job's clone has the job's token in a
+ * trailer (hooks.ts), so the token is published with the key, whoever submits.
+ */
+import { isAgentqError } from "../errors.ts";
+import type { TaskStatusDocument } from "../landing/client/commands/presentation.ts";
+import type { Cache } from "./cache.ts";
+import type { JobRecord } from "./records.ts";
+import type { UseClient } from "./source.ts";
+
+export const trailerOf = (token: string): string => `Job-Token: ${token}`;
+
+const tokensIn = (message: string): string[] =>
+  [...message.matchAll(/^Job-Token: (\w+)$/gm)].map(([, token]) => token!);
+
+export const taskOrNull = (use: UseClient, key: string): Promise<TaskStatusDocument | null> =>
+  use((client) => client.task({ key })).catch((error) =>
+    isAgentqError(error, "task-unknown") ? null : Promise.reject(error)
+  );
+
+/** A repair may have replaced the task's message, and then its commits still have the token. */
+async function tokensOf(cache: Cache, { message, tickets }: TaskStatusDocument): Promise<string[]> {
+  if (tokensIn(message).length > 0) return tokensIn(message);
+  const candidates = [...new Set(tickets.map(({ candidate }) => candidate))];
+  const commits = await cache.withOrigin((origin) => origin.readCommits(candidates))
+    // A purge removes them.
+    .catch((error) => isAgentqError(error) && !error.retryable ? null : Promise.reject(error));
+  return [...commits?.values() ?? []].flatMap((data) => tokensIn(new TextDecoder().decode(data)));
+}
+
+/** A task without any token is the job's only if the record shows that the key was free when the agent began. */
+export async function isOwnTask(
+  cache: Cache,
+  task: TaskStatusDocument,
+  job: Pick<JobRecord, "token" | "task" | "hasBegun">,
+): Promise<boolean> {
+  if (job.task === task.number) return true;
+  const tokens = await tokensOf(cache, task);
+  return tokens.length > 0 ? tokens.includes(job.token) : job.hasBegun;
+}

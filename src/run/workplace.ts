@@ -1,0 +1,105 @@
+/** What one delivery of a job holds: the job's record, and the lock of its clone. */
+import fs from "node:fs";
+import { basename, dirname, join } from "node:path";
+import {
+  takeWorktreeLock,
+  watchSilence,
+  type WorktreeLock,
+} from "../git/worktree/worktree-lock.ts";
+import type { ClientOptions } from "../landing/client/call/options.ts";
+import { openOutbox } from "../landing/clone/outbox/submissions.ts";
+import { realPath } from "../landing/checks/checkouts/checkouts.ts";
+import { systemClock } from "../platform/clock.ts";
+import { writingTo } from "../platform/fs/durable.ts";
+import { makeClone, newClonePath, removeClone } from "./clones.ts";
+import { endProcesses } from "./processes.ts";
+import type { HeldRecord } from "./records.ts";
+import type { Run } from "./run.ts";
+import { clientIn, type UseClient } from "./source.ts";
+
+export interface Workplace {
+  readonly record: HeldRecord;
+  /** Calls a client in the job's clone, which must exist. */
+  readonly use: UseClient;
+  /** Takes the record's clone. Returns false if another worker still has it, with work that must go on. */
+  enter(): Promise<boolean>;
+  /** Replaces the job's clone with a new one. */
+  renewClone(): Promise<void>;
+  discardClone(): Promise<void>;
+  leave(): void;
+}
+
+const watchers = new Map<string, ReturnType<typeof watchSilence>>();
+
+/** Returns null if another worker may be using the clone. */
+export function lockClone(clone: string): WorktreeLock | null {
+  const directory = dirname(clone);
+  writingTo(directory, () => fs.mkdirSync(directory, { recursive: true, mode: 0o700 }));
+  if (!watchers.has(directory)) watchers.set(directory, watchSilence(directory, systemClock));
+  watchers.get(directory)!.breakSilent(basename(clone));
+  return takeWorktreeLock(directory, basename(clone));
+}
+
+/** Takes a clone's unsent submissions out of the outbox, from which any later command would deliver them. */
+export async function dropUnsent({ source, clientOptions }: Run, clone: string): Promise<void> {
+  const outbox = await openOutbox(source.state);
+  const gitDir = realPath(join(clone, ".git"));
+  const use = clientIn({ directory: clone, settings: source.login }, clientOptions);
+  for (const { repository, submission } of await outbox?.list({ undelivered: true }) ?? []) {
+    if (realPath(repository) !== gitDir) continue;
+    await use((client) => client.flush({ drop: submission, force: true }));
+  }
+}
+
+export function openWorkplace(
+  run: Run,
+  record: HeldRecord,
+  options: ClientOptions & { readonly signal: AbortSignal },
+): Workplace {
+  let lock: WorktreeLock | null = null;
+
+  function leave(): void {
+    lock?.release();
+    lock = null;
+  }
+
+  async function discardClone(): Promise<void> {
+    const { clone } = record.current;
+    if (clone === null) return;
+    await dropUnsent(run, clone);
+    record.update({ clone: null, isSpoiled: false });
+    removeClone(clone);
+    leave();
+  }
+
+  return {
+    ...{ record, leave, discardClone },
+    use: (call) =>
+      clientIn({ directory: record.current.clone!, settings: run.source.login }, options)(call),
+    async enter() {
+      const { clone, stage, ticket } = record.current;
+      if (clone === null) return true;
+      if (fs.existsSync(join(clone, ".git"))) {
+        lock = lockClone(clone);
+        if (lock !== null) return await endProcesses(clone).then(() => true);
+        if (stage === "finished" || stage === "unfinished") return false;
+      }
+      const isRepair = stage !== "idle" && ticket !== null;
+      record.update({ clone: null, isSpoiled: false, stage: isRepair ? "failed" : "idle" });
+      return true;
+    },
+    async renewClone() {
+      await discardClone();
+      const { id, token } = record.current;
+      const clone = newClonePath(run.source, id);
+      lock = lockClone(clone);
+      try {
+        await makeClone(run, clone, token, options);
+        record.update({ clone });
+      } catch (error) {
+        removeClone(clone);
+        throw error;
+      }
+    },
+  };
+}
