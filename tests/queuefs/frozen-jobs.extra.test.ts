@@ -21,7 +21,7 @@ const open = places();
 function gatedJob() {
   const cwd = tempDir();
   const script =
-    "trap 'touch trapped' TERM; echo $$ >>pids; until [ -e gate ]; do sleep 0.05; done";
+    "trap 'touch trapped' TERM; echo $PPID >>pids; until [ -e gate ]; do sleep 0.05; done";
   writeFileSync(join(cwd, "job.sh"), script);
   const has = (name) => existsSync(join(cwd, name));
   const pids = () => has("pids") ? readFileSync(join(cwd, "pids"), "utf8").match(/\d+/g) ?? [] : [];
@@ -32,8 +32,7 @@ function gatedJob() {
     has,
     pids,
     begun: () => until(() => pids().length > 0),
-    // A shell is in state D while it waits for a child that was frozen before its exec.
-    frozen: () => until(() => "TD".includes(state())),
+    frozen: () => until(() => state() === "T"),
     gone: () => until(() => state() === "Z"),
     finish: () => writeFileSync(join(cwd, "gate"), ""),
   };
