@@ -46,4 +46,6 @@ export async function startAgent(
   } finally {
     await endProcesses(clone);
   }
+  // The search for the repository would go on in the folders above.
+  if (!fs.existsSync(join(clone, ".git"))) throw new Error("the agent has deleted its .git");
 }

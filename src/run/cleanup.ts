@@ -15,7 +15,7 @@ import type { Run } from "./run.ts";
 import { hasBeenAt } from "./stray-work.ts";
 import { fateElsewhere, lettersOf, recordsOf } from "./summary.ts";
 import { landsByItself, withdraw } from "./withdrawal.ts";
-import { dropUnsent, lockClone } from "./workplace.ts";
+import { forgetSubmissions, lockClone } from "./workplace.ts";
 
 const KEPT_MS = 7 * 24 * 3600_000;
 /** A broken agent fails every job, so of the jobs that have used all attempts only the last few keep their clones. */
@@ -50,7 +50,7 @@ export async function closeVanished(run: Run): Promise<void> {
 async function abandonClone(run: Run, record: JobRecord, clone: string): Promise<void> {
   await endProcesses(clone);
   if (!fs.existsSync(join(clone, ".git"))) return;
-  await dropUnsent(run, clone);
+  await forgetSubmissions(run, clone);
   const task = await taskOrNull(run.use, record.id);
   if (task === null || !landsByItself(task)) return;
   if (task.tickets.some(({ reason }) => reason === REASONS.approval)) return;

@@ -17,9 +17,9 @@ import { flagsFor } from "./clones.ts";
 import { hasLanded } from "./decide.ts";
 import { AgentFailure, deliver } from "./delivery.ts";
 import { createFaults } from "./faults.ts";
-import { Stopped } from "./job.ts";
+import { type Ending, Stopped } from "./job.ts";
 import { digestOf } from "./job-text.ts";
-import { progressInSlots, releaseSlots } from "./old-slots.ts";
+import { progressInSlots, takeOverSlot } from "./old-slots.ts";
 import { endingOf } from "./records.ts";
 import { labelOf, type Run } from "./run.ts";
 import { fate, fateOfTask } from "./summary.ts";
@@ -45,15 +45,15 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       message,
       () => mayBeOld ? progressInSlots(source, id, digest) : {},
     );
-    if (mayBeOld) releaseSlots(source, record.current);
+    if (mayBeOld) takeOverSlot(source, record.current);
     return openWorkplace(run, record, {
       ...{ ...run.clientOptions, signal },
       onProgress: (event) => options.onProgress?.({ ...event, id }),
     });
   }
 
-  /** Returns if the message is to be acknowledged. */
-  async function complete(place: Workplace, ending: Awaited<ReturnType<typeof deliver>>) {
+  /** @throws {Deferral} if the job has to wait */
+  async function complete(place: Workplace, ending: Ending): Promise<void> {
     const { id, clone } = place.record.current;
     if ("obstacle" in ending) {
       throw await deferrals.defer(labelOf(place.record.current), ending.obstacle);
@@ -80,11 +80,15 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
     record.update({ ending: endingOf(isLate ? fateOfTask(task, run.beganAt) : removed) });
   }
 
-  /** Returns the error that makes the message a dead letter. */
-  async function giveUp(place: Workplace, error: unknown): Promise<unknown> {
+  /** @throws {PermanentFailure} unless an earlier submit of the job has landed */
+  async function giveUp(place: Workplace, error: unknown): Promise<void> {
     const { record, use } = place;
     const { stage, ticket, clone } = record.current;
-    await withdraw(run, record.current, "dead");
+    const withdrawn = await withdraw(run, record.current, "dead");
+    if (withdrawn !== null && hasLanded(withdrawn)) {
+      const leftOut = clone === null ? [] : ["edits that could not be submitted"];
+      return await complete(place, { task: withdrawn, leftOut });
+    }
     // A dead letter's repair must not keep others from the task. Work that `submit` stopped goes on after a retry.
     if (stage !== "idle" && stage !== "finished") {
       if (ticket !== null && clone !== null) {
@@ -99,7 +103,7 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       : fate("dead-letter", { task, reason: failureReason(cause) });
     record.update({ ending: endingOf(dead, !isPermanent(cause)) });
     cleanUp(run);
-    return isPermanent(cause) ? cause : new PermanentFailure("no attempt is left", { cause });
+    throw isPermanent(cause) ? cause : new PermanentFailure("no attempt is left", { cause });
   }
 
   async function attempt(message: Job, context: HandlerContext): Promise<void> {
@@ -117,7 +121,7 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       if (isLast) await context.renew?.();
       if (wasCancelled(context.signal)) await cancel(place);
       signal.throwIfAborted();
-      if (isLast) throw await giveUp(place, error);
+      if (isLast) return await giveUp(place, error);
       if (isAgents) await place.discardClone();
       throw error;
     } finally {

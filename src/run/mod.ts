@@ -96,7 +96,7 @@ export async function runJobs(
       await closeVanished(run);
       for (const { id, clone } of keptSlots(source)) {
         const text =
-          `an earlier version has kept this job's edits in ${clone}. Once you no longer need them, delete ${clone}.json`;
+          `an earlier version has kept this job's edits in ${clone}. Once you no longer need them, delete that folder`;
         options.onProgress?.({ kind: "warn", id, text });
       }
       cleanUp(run);

@@ -3,6 +3,7 @@ import fs from "node:fs";
 import { basename, join } from "node:path";
 import { namesIn, readText } from "../git/files.ts";
 import { begunFileOf, slotOfNote, type SlotWork, workOfNote } from "../migrations/slots.ts";
+import { inClone, protectClone } from "./clones.ts";
 import type { JobRecord } from "./records.ts";
 import type { Source } from "./source.ts";
 
@@ -13,8 +14,9 @@ export function keptSlots(source: Source): (SlotWork & { readonly clone: string 
   const slots = slotsOf(source);
   return namesIn(slots).flatMap((file) => {
     const name = slotOfNote(file);
-    const work = name === null ? null : workOfNote(readText(join(slots, file)) ?? "");
-    return work === null ? [] : { ...work, clone: join(slots, name!) };
+    if (name === null || !fs.existsSync(join(slots, name, ".git"))) return [];
+    const work = workOfNote(readText(join(slots, file)) ?? "");
+    return work === null ? [] : { ...work, clone: join(slots, name) };
   });
 }
 
@@ -26,7 +28,10 @@ export function progressInSlots(source: Source, id: string, digest: string): Par
 }
 
 /** Call it once the record is stored. The clone stays where it is, because saved submissions name its path. */
-export function releaseSlots(source: Source, { id, clone }: JobRecord): void {
+export function takeOverSlot(source: Source, { id, clone, token }: JobRecord): void {
   fs.rmSync(join(slotsOf(source), begunFileOf(id)), { force: true });
-  if (clone !== null) fs.rmSync(`${clone}.json`, { force: true });
+  if (clone === null || !fs.existsSync(`${clone}.json`)) return;
+  const [branch = "main"] = inClone(clone, ({ config }) => config.subsections("branch"));
+  protectClone(source, clone, branch, token);
+  fs.rmSync(`${clone}.json`);
 }

@@ -8,10 +8,10 @@ import type { Cache } from "./cache.ts";
 import type { JobRecord } from "./records.ts";
 import type { UseClient } from "./source.ts";
 
-export const trailerOf = (token: string): string => `Job-Token: ${token}`;
+export const trailerOf = (token: string): string => `Job-Stamp: ${token}`;
 
 const tokensIn = (message: string): string[] =>
-  [...message.matchAll(/^Job-Token: (\w+)$/gm)].map(([, token]) => token!);
+  [...message.matchAll(/^Job-Stamp: (\w+)$/gm)].map(([, token]) => token!);
 
 export const taskOrNull = (use: UseClient, key: string): Promise<TaskStatusDocument | null> =>
   use((client) => client.task({ key })).catch((error) =>

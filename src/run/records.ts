@@ -101,9 +101,10 @@ export function openRecords(directory: string, backend: string): Records {
     replaceFileDurable(pathOf(record), JSON.stringify(record));
   }
 
-  function find(job: JobName, { token }: Delivery): JobRecord | null {
+  function find(job: JobName, { token, manualRetries = 0 }: Delivery): JobRecord | null {
     const found = read(pathOf({ backend, ...job }));
-    const isOver = found?.ending && found.ending.fate.outcome !== "dead-letter";
+    const isOver = found?.ending && found.ending.fate.outcome !== "dead-letter" &&
+      manualRetries <= found.manualRetries;
     if (token !== undefined || !isOver) return found;
     // Without a token, nothing shows that this is the message whose job has ended.
     write({ ...found, name: found.token });

@@ -5,7 +5,7 @@ import { hasLanded, isQueued, type Task } from "./decide.ts";
 import { isOwnTask, taskOrNull } from "./ownership.ts";
 import type { JobRecord } from "./records.ts";
 import type { Run } from "./run.ts";
-import { dropUnsent } from "./workplace.ts";
+import { forgetSubmissions } from "./workplace.ts";
 
 /** The task of a dead letter stays open, so that a retry or a person can repair it. */
 export const REASONS = {
@@ -23,7 +23,7 @@ export async function withdraw(
   job: JobRecord,
   why: keyof typeof REASONS,
 ): Promise<TaskStatusDocument | null> {
-  if (job.clone !== null) await dropUnsent(run, job.clone);
+  if (job.clone !== null) await forgetSubmissions(run, job.clone);
   const task = await taskOrNull(run.use, job.id);
   if (task === null || !await isOwnTask(run.cache, task, job)) return null;
   const isOpen = why === "dead" ? landsByItself(task) : isQueued(task) || task.needs !== null;

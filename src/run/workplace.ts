@@ -40,15 +40,12 @@ export function lockClone(clone: string): WorktreeLock | null {
   return takeWorktreeLock(directory, basename(clone));
 }
 
-/** Takes a clone's unsent submissions out of the outbox, from which any later command would deliver them. */
-export async function dropUnsent({ source, clientOptions }: Run, clone: string): Promise<void> {
+/** Takes a clone's submissions out of the outbox, from which any later command would deliver an unsent one. */
+export async function forgetSubmissions({ source }: Run, clone: string): Promise<void> {
   const outbox = await openOutbox(source.state);
   const gitDir = realPath(join(clone, ".git"));
-  const use = clientIn({ directory: clone, settings: source.login }, clientOptions);
-  for (const { repository, submission } of await outbox?.list({ undelivered: true }) ?? []) {
-    if (realPath(repository) !== gitDir) continue;
-    await use((client) => client.flush({ drop: submission, force: true }));
-  }
+  const own = (await outbox?.list())?.filter(({ repository }) => realPath(repository) === gitDir);
+  if (own?.length) await outbox!.forget(own);
 }
 
 export function openWorkplace(
@@ -66,7 +63,7 @@ export function openWorkplace(
   async function discardClone(): Promise<void> {
     const { clone } = record.current;
     if (clone === null) return;
-    await dropUnsent(run, clone);
+    await forgetSubmissions(run, clone);
     record.update({ clone: null, isSpoiled: false });
     removeClone(clone);
     leave();

@@ -41,10 +41,13 @@ export function makePlace(binary: string, boot: number) {
   /** Returns the exit code. Unlike `run`, it lets a server in this process answer. */
   const runAsync = async (args: string[]) =>
     (await once(spawn("unshare", [...enter("."), ...args], { env, stdio: "inherit" }), "exit"))[0];
-  const run = (args: string[], { cwd = ".", status = 0, input = "" } = {}): Buffer => {
+  const run = (
+    args: string[],
+    { cwd = ".", status = 0, input = "", from = "stdout" } = {},
+  ): Buffer => {
     const result = spawnSync("unshare", [...enter(cwd), ...args], { env, input });
     assert.equal(result.status, status, `${args.join(" ")}: ${result.stdout}${result.stderr}`);
-    return result.stdout;
+    return result[from];
   };
   /** The documents that a command prints with --json, one on each line. */
   const documents = (args: string[], options = {}) =>

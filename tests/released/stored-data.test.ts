@@ -450,13 +450,43 @@ since("0.17.0")("restriction: a lander does not take the refused machine's pass"
 since("0.17.0")("slot: the finished work of a job lands without its agent", (version) => {
   const { dir, run } = unpack(`${version}/slot`);
   const clone = { cwd: "clone" };
-  // A note expires after a week.
-  execFileSync("find", [join(dir, "state/slots"), "-name", "1.json", "-exec", "touch", "{}", "+"]);
 
   run(["queue", "failed", "retry", "night", "page"], clone);
   run(["run", "night", "--until-empty", "--max-attempts", "1", "--", "false"], clone);
   assert.deepEqual(filesOfMain(join(dir, "origin.git")), ["a.txt", "page.txt"]);
 });
+
+since("0.17.0")(
+  "slot: a paused job goes on with its edits, and the slot is then removed",
+  (version) => {
+    const { dir, run } = unpack(`${version}/slot`);
+    const slot = join(dir, "state/slots/6e1ab93306e9/1");
+    writeFileSync(
+      `${slot}.json`,
+      readFileSync(`${slot}.json`, "utf8").replace('"finished"', '"unfinished"'),
+    );
+
+    run(["queue", "failed", "retry", "night", "page"], { cwd: "clone" });
+    run(["run", "night", "--until-empty", "--", "cp", "page.txt", "copy.txt"], { cwd: "clone" });
+    assert.deepEqual(filesOfMain(join(dir, "origin.git")), ["a.txt", "copy.txt", "page.txt"]);
+    assert.deepEqual(readdirSync(join(slot, "..")), []);
+  },
+);
+
+since("0.17.0")(
+  "slot: the edits of a job that is not in its queue are named, and stay",
+  (version) => {
+    const { dir, run } = unpack(`${version}/slot`);
+    const slot = "state/slots/6e1ab93306e9/1";
+
+    const output = run(["run", "night", "--until-empty", "--", "false"], {
+      cwd: "clone",
+      from: "stderr",
+    });
+    assert.match(String(output), new RegExp(`page: .* edits in /mnt/${slot}\\.`));
+    assert.equal(readFileSync(join(dir, slot, "page.txt"), "utf8"), "page\n");
+  },
+);
 
 since("0.4.0")("label records: no head gets a second ticket or comment", async (version) => {
   const { dir } = unpack(`${version}/labels`);

@@ -1,10 +1,11 @@
-/** Kills the worker of `agentq run` at each step of a job, and starts another, with and without the first one's slots. */
+/** Kills the worker of `agentq run` at each step of a job, and starts another, with and without the first one's records and clones. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { git, write } from "../../helpers/git.ts";
+import { run, runJson } from "../harness/agent.ts";
 import { type Gate, makeGate, onRef } from "../harness/faults.ts";
 import { chainRef, installHooks, setHook } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
@@ -22,7 +23,7 @@ function afterPush({ origin }: World, ref: string, shell: string): void {
 interface Point {
   /** Sets a world up in which the worker or its child stops at the gate. */
   build(gate: string): Promise<World>;
-  /** The agent's rounds in all, with the slots and without them. */
+  /** The agent's rounds in all, with the records and without them. */
   readonly rounds: readonly [string, string];
   readonly flags?: string[];
 }
@@ -36,7 +37,7 @@ const withHook = (script: string, add: (world: World, gate: string) => void) => 
 const POINTS: Readonly<Record<string, Point>> = {
   "during the clone": {
     build: withHook(EDIT, ({ ada, marks, origin }, gate) => {
-      const script = `for last; do :; done; test ! -d ${ada.state}/slots || { ${gate}; }
+      const script = `for last; do :; done; test ! -d ${ada.state}/jobs/*/clones || { ${gate}; }
         PATH=${process.env.PATH} exec sh -c "$last"`;
       write(marks, "ssh", script);
       ada.env.GIT_SSH_COMMAND = `sh ${marks}/ssh`;
@@ -101,7 +102,7 @@ async function killAt(gate: Gate, world: World, flags: string[] = []): Promise<v
   gate.open();
 }
 
-const removeSlots = ({ ada }: World) => fs.rmSync(join(ada.state, "slots"), { recursive: true });
+const removeRecords = ({ ada }: World) => fs.rmSync(join(ada.state, "jobs"), { recursive: true });
 
 async function assertLandedOnce(world: World, rounds: string, work = "done"): Promise<void> {
   assert.deepEqual(await world.keys(), ["a"]);
@@ -110,19 +111,19 @@ async function assertLandedOnce(world: World, rounds: string, work = "done"): Pr
   assert.equal(await world.deadLetters(), "");
 }
 
-for (const [index, slots] of ["with", "without"].entries()) {
+for (const [index, records] of ["with", "without"].entries()) {
   for (const [name, { build, rounds, flags = [] }] of Object.entries(POINTS)) {
-    scenario(`killed ${name}, ${slots} slots`, async () => {
+    scenario(`killed ${name}, ${records} records`, async () => {
       const gate = makeGate();
       const world = await build(gate.shell);
       await killAt(gate, world, flags);
-      if (slots === "without") removeSlots(world);
+      if (records === "without") removeRecords(world);
       await world.run(0, ...flags);
       await assertLandedOnce(world, rounds[index]);
     });
   }
 
-  scenario(`killed during a pause, ${slots} slots`, async () => {
+  scenario(`killed during a pause, ${records} records`, async () => {
     const world = await night(`test -e work || echo early > work
       test -e $MARKS/quota || { touch $MARKS/paused; exit 75; }; ${EDIT}; rm $MARKS/paused`);
     await world.enqueue("a");
@@ -132,16 +133,17 @@ for (const [index, slots] of ["with", "without"].entries()) {
     await worker.done;
     const before = world.runs().map(() => "job").join(" ");
     write(world.marks, "quota", "");
-    if (slots === "without") removeSlots(world);
-    else {
-      const [origin] = fs.readdirSync(join(world.ada.state, "slots"));
-      write(join(world.ada.state, "slots", origin, "1"), "work", "kept\n");
-    }
+    if (records === "without") removeRecords(world);
+    else write(world.clones()[0], "work", "kept\n");
     await world.run(0, "--max-attempts", "2");
-    await assertLandedOnce(world, `${before} job`, slots === "with" ? "kept\ndone" : "early\ndone");
+    await assertLandedOnce(
+      world,
+      `${before} job`,
+      records === "with" ? "kept\ndone" : "early\ndone",
+    );
   });
 
-  scenario(`killed between deferring and acknowledging, ${slots} slots`, async () => {
+  scenario(`killed right after deferring, ${records} records`, async () => {
     const world = await night(EDIT);
     await world.enqueue("b", "Do b\nAfter: a");
     await world.enqueue("a");
@@ -150,13 +152,17 @@ for (const [index, slots] of ["with", "without"].entries()) {
       JSON.stringify(join(import.meta.dirname, "../../../mod.ts"))
     };
       const backend = await openBackend("store:" + process.env.AGENTQ_STATE + "/store");
-      const { enqueue } = backend;
-      backend.enqueue = (...args) => enqueue.apply(backend, args).then(() => process.kill(process.pid, 9));
+      const { settleAndDequeue } = backend;
+      backend.settleAndDequeue = async (queue, endings, options) => {
+        const turn = await settleAndDequeue.call(backend, queue, endings, options);
+        if (endings.some(({ delayMs }) => delayMs)) process.kill(process.pid, 9);
+        return turn;
+      };
       await runJobs(backend, "night", [${JSON.stringify(world.program)}]);`;
     const { ada: { dir: cwd, env } } = world;
     const killed = spawnSync(process.execPath, ["-e", program], { cwd, env, timeout: 60_000 });
     assert.equal(killed.signal, "SIGKILL", String(killed.stderr));
-    if (slots === "without") removeSlots(world);
+    if (records === "without") removeRecords(world);
     await world.run();
     assert.deepEqual([await world.keys(), world.runs()], [["a", "b"], ["a job", "b job"]]);
     assert.deepEqual([world.show("work"), await world.deadLetters()], ["done\ndone", ""]);
@@ -177,18 +183,36 @@ scenario("killed amid the last repair, which goes on with its edits", async () =
   await assertLandedOnce(world, "job repair repair");
 });
 
-scenario("killed amid a repair, without slots: the job waits for the claim to end", async () => {
+scenario("killed amid a repair, without records: the job takes its own claim over", async () => {
   const gate = makeGate();
-  const world = await amidRepair(gate);
+  const world = await night(`case $round in
+    job) ${EDIT}; touch broken ;;
+    repair) rm broken; if once repair; then ${gate.shell}; fi ;;
+  esac`);
   await killAt(gate, world);
-  removeSlots(world);
-  const worker = world.startRun();
-  await until("the deferral", () => /a: it waits for .* to repair task 0/.test(worker.stderr()));
-  worker.kill("SIGTERM");
-  const { status, json } = await worker.done;
-  assert.deepEqual([status, json.jobs[0].outcome], [143, "unfinished"]);
-  assert.deepEqual([await world.keys(), world.runs()], [["a"], ["a job", "a repair"]]);
-  assert.equal(await world.deadLetters(), "");
+  removeRecords(world);
+  await world.run();
+  await assertLandedOnce(world, "job repair repair");
+});
+
+scenario("killed after a job has failed: the next run reports that, and only once", async () => {
+  const gate = makeGate();
+  const world = await night(`test $id = a || exit 65; ${EDIT}; ${gate.shell}`);
+  await world.enqueue("bad");
+  await killAt(gate, world, ["--max-attempts", "1"]);
+  const { a, bad } = await world.run(1, "--max-attempts", "1");
+  assert.deepEqual([a.outcome, bad.outcome], ["landed", "dead-letter"]);
+  assert.deepEqual(await world.run(), {});
+});
+
+scenario("killed with a queued task, and cancelled before the next run", async () => {
+  const gate = makeGate();
+  const world = await night(`${EDIT}; agentq submit -m Own --no-wait; ${gate.shell}`);
+  await killAt(gate, world);
+  await runJson(world.ada, ["queue", "cancel", "night", "a", "--running"]);
+  assert.equal((await world.run(1)).a.outcome, "removed");
+  await run(world.ada, ["land"]);
+  assert.throws(() => world.show("work"));
 });
 
 scenario("frozen past its lease, and resumed beside its replacement", async () => {

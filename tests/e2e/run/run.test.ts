@@ -23,10 +23,12 @@ scenario(
       world.args(["--concurrency", "2", "--repairs", "1"]),
     );
     const { number, ticket } = await runJson(world.ada, ["status", "--key", "hopeless"]);
-    assert.deepEqual([status, stdout.split("\n")], [1, [
+    assert.deepEqual([status, stdout.replace(/\/\S+\/(\w+)-\w+$/gm, "$1").split("\n")], [1, [
       "idle failed: the agent changed nothing",
+      "  Its clone is idle",
       "  agentq queue failed retry night idle",
       `hopeless failed: task ${number} has not landed: verify command failed`,
+      "  Its clone is hopeless",
       `  agentq show ${ticket}`,
       "2 of 4 jobs landed, 2 failed",
       "",

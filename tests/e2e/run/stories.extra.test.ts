@@ -186,7 +186,7 @@ scenario("a job inherits no settings, hooks or hidden files", async () => {
     a) mkdir docs; echo docs/ >> .git/info/exclude; touch docs/notes
        echo 'exit 1' > .git/hooks/pre-commit; chmod +x .git/hooks/pre-commit
        git config user.name Bot; git config core.hooksPath .git/hooks; exit 65 ;;
-    b) test -z "$(git config core.hooksPath)"; mkdir docs; touch docs/guide ;;
+    b) test "$(git config core.hooksPath)" != .git/hooks; mkdir docs; touch docs/guide ;;
     c) git update-index --assume-unchanged list; exit 65 ;;
     d) echo 1 > list ;;
   esac`);

@@ -1,6 +1,6 @@
 /** An origin whose check fails on a file `broken`, a clone without git, a queue `night`, and a scripted agent. */
 import assert from "node:assert/strict";
-import { writeFileSync } from "node:fs";
+import { readdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir } from "../../helpers/git.ts";
 import { makeAgent, run, runJson, start } from "../harness/agent.ts";
@@ -47,6 +47,12 @@ ${script}\n`,
     },
     /** Runs a suggested command as it is printed. */
     follow: (command: string) => run(ada, ["-c", command], { binary: "/bin/sh" }),
+    /** The clones that the jobs have now. */
+    clones: () =>
+      readdirSync(join(ada.state, "jobs"), { recursive: true })
+        .filter((path) => /^\w+\/clones\/[\w-]+$/.test(path))
+        .map((path) => join(ada.state, "jobs", path)),
+    files: () => git(origin.dir, "ls-tree", "-r", "--name-only", "main").split("\n"),
     runs: () => logLines(join(marks, "runs")),
     show: (path: string) => git(origin.dir, "show", `main:${path}`),
     async keys() {

@@ -1,0 +1,173 @@
+/**
+ * Plays seeded nights on two hosts that share a job queue, with kills, cancels, retries, reused ids and agents that
+ * misbehave. Only the origin, the queue and the printed summaries are used to judge them.
+ */
+import assert from "node:assert/strict";
+import { join } from "node:path";
+import process from "node:process";
+import { openBackend } from "../../../mod.ts";
+import { seededRandom } from "../../crash/simulated-files.ts";
+import { git, tempDir } from "../../helpers/git.ts";
+import { size } from "../../helpers/size.ts";
+import { makeAgent, run, start } from "../harness/agent.ts";
+import { scenario, sleep } from "../harness/scenario.ts";
+import { night } from "./world.ts";
+
+/** A job NAME is whole if the branch has NAME.1 and NAME.2, with one line each. No other file may land. */
+const HABITS = {
+  plain: "work",
+  commits: "work; save",
+  submits: 'work; agentq submit -m "$name" --no-wait',
+  commitsAndSubmits: "work; save; agentq submit --no-wait",
+  pushes:
+    "test $round = repair && rm -f broken || { work; touch broken; save; git push -q; true; }",
+  failsOnce: "if once $name; then touch junk; save; git tag v1; exit 1; fi; git tag v1 && work",
+  pauses: "test -e $name.1 || echo done > $name.1; once $name && exit 75; echo done > $name.2",
+  leavesAWatcher: `setsid sh -c 'for n in $(seq 40); do touch "$0/junk"; sleep 0.1; done' "$PWD" \
+    </dev/null >/dev/null 2>&1 & exit 65`,
+  stashesHalf:
+    "test $round = repair || { echo done > $name.2; git stash -qu; echo done > $name.1; }",
+  hopeless: "test $round = repair || work; date +%N > broken",
+  needsARetry: "test -e $MARKS/retried || exit 65; work",
+  isCancelled: "work; agentq queue cancel night $id --running",
+};
+type Habit = keyof typeof HABITS;
+const NEVER_LAND = ["leavesAWatcher", "stashesHalf", "hopeless", "isCancelled"];
+
+const AGENT = `PATH=$PATH:/usr/bin
+name=\${text##*Name: }; name=\${name%% *}
+work() { echo done >> $name.1; echo done >> $name.2; }
+save() { git add -A; git commit -qm "$name"; }
+case \${text##* } in
+${Object.entries(HABITS).map(([habit, script]) => `${habit}) ${script} ;;`).join("\n")}
+esac`;
+
+interface Job {
+  readonly id: string;
+  readonly name: string;
+  readonly habit: Habit;
+  readonly token: string;
+}
+
+async function play(seed: number, story: string[]): Promise<void> {
+  const random = seededRandom(seed);
+  const pick = <T>(items: readonly T[]): T => items[Math.floor(random() * items.length)];
+  const address = `sqlite:${join(tempDir(), "jobs.db")}`;
+  const world = await night(AGENT, { env: { AGENTQ_BACKEND: address } });
+  const env = { AGENTQ_BACKEND: address, MARKS: world.marks, AGENTQ_BACKOFF: "0.05" };
+  const hosts = [world.ada, makeAgent(world.origin, { env })];
+  const backend = await openBackend(address);
+  const jobs: Job[] = [];
+  /** The ids that a summary has named as not landed, or that a person has cancelled. */
+  const known = new Set<string>();
+  const habits = Object.keys(HABITS) as Habit[];
+  const firstHabit = Math.floor(random() * habits.length);
+  const hasLanded = ({ name }: Job): boolean => world.files().includes(`${name}.1`);
+  const jobsOf = (messages: { token?: string }[]): Job[] =>
+    jobs.filter(({ token }) => messages.some((one) => one.token === token));
+
+  async function enqueue(id: string, habit: Habit): Promise<void> {
+    const name = `job${jobs.length}`;
+    const data = new TextEncoder().encode(`Do ${id}\nName: ${name} ${habit}`);
+    await backend.enqueue("night", [{ id, data }]);
+    const { token } = (await backend.messages("night")).findLast((one) => one.id === id);
+    jobs.push({ id, name, habit, token });
+    story.push(`enqueue ${id}: ${name} ${habit}`);
+  }
+
+  async function work(host: number, end?: { signal: "SIGKILL" | "SIGTERM"; ms: number }) {
+    const waiting = jobsOf(await backend.messages("night"));
+    const flags = ["--json", "--concurrency", "2", "--repairs", "1", "--grace", "0"];
+    const worker = start(hosts[host], world.args(flags));
+    if (end) await Promise.race([worker.done, sleep(end.ms)]).then(() => worker.kill(end.signal));
+    const { status, stdout, stderr } = await worker.done;
+    story.push(`host ${host}, ${JSON.stringify(end)}: exit ${status}\n${stderr}${stdout}`);
+    if (!end) assert.ok(status === 0 || status === 1, "the run ends with a summary");
+    for (const { id, outcome } of stdout ? JSON.parse(stdout).jobs ?? [] : []) {
+      if (!/^(landed|unfinished)/.test(outcome)) known.add(id);
+    }
+    if (status === 0) assert.deepEqual(waiting.filter((job) => !hasLanded(job)), []);
+  }
+
+  async function judge(): Promise<void> {
+    const files = world.files().filter((file) => file !== "agentq.json" && file !== "list");
+    const landed = jobs.filter(hasLanded);
+    assert.deepEqual(files.sort(), landed.flatMap(({ name }) => [`${name}.1`, `${name}.2`]).sort());
+    for (const file of files) assert.equal(world.show(file), "done", file);
+    assert.deepEqual(landed.filter(({ habit }) => NEVER_LAND.includes(habit)), []);
+    assert.deepEqual(jobsOf(await backend.failed.list("night")).filter(hasLanded), []);
+    const log = git(
+      world.origin.dir,
+      "log",
+      "--no-merges",
+      "--format=%x00%B",
+      "--name-only",
+      "main",
+    );
+    for (const commit of log.split("\0")) {
+      for (const [, name] of commit.matchAll(/^(job\d+)\.\d$/gm)) {
+        assert.ok(commit.includes(jobs.find((job) => job.name === name).token), commit);
+      }
+    }
+  }
+
+  const EVENTS = {
+    async reuseAnId() {
+      const waiting = await backend.messages("night");
+      const free = jobs.filter(({ id }) => !waiting.some((one) => one.id === id));
+      if (free.length > 0) await enqueue(pick(free).id, "plain");
+    },
+    async cancel() {
+      const { id } = pick(jobs);
+      if (await backend.cancel("night", id, { running: true })) known.add(id);
+      story.push(`cancel ${id}`);
+    },
+    async retry() {
+      const waiting = await backend.messages("night");
+      const letters = (await backend.failed.list("night"))
+        .filter(({ id }) => !waiting.some((one) => one.id === id));
+      if (letters.length === 0) return;
+      const { failedId } = pick(letters);
+      await world.follow(`: > ${world.marks}/retried`);
+      await backend.failed.retry("night", [failedId]);
+      story.push(`retry ${failedId}`);
+    },
+  };
+
+  try {
+    for (let round = 0; round < size(3, 6); round++) {
+      for (let n = 0; n < 4; n++) {
+        await enqueue(`id${jobs.length}`, habits[(firstHabit + round * 4 + n) % habits.length]);
+      }
+      const ending = () => ({
+        signal: pick(["SIGKILL", "SIGKILL", "SIGTERM"]),
+        ms: random() * 3000,
+      });
+      await Promise.all(pick([[0], [1], [0, 1]]).map((host) => work(host, ending())));
+      await pick(Object.values(EVENTS))();
+      await judge();
+    }
+    await Promise.all([work(0), work(1)]);
+    await EVENTS.retry();
+    await EVENTS.reuseAnId();
+    await work(pick([0, 1]));
+    await run(world.ada, ["land"]);
+    await judge();
+    assert.deepEqual(await backend.messages("night"), []);
+    assert.deepEqual(jobs.filter((job) => !hasLanded(job) && !known.has(job.id)), []);
+    assert.ok(jobs.some(hasLanded));
+  } finally {
+    await backend.close();
+  }
+}
+
+const FIRST_SEED = Number(process.env.AGENTQ_TEST_SEED) || 1;
+for (let seed = FIRST_SEED; seed < FIRST_SEED + size(1, 30); seed++) {
+  scenario(`the night of seed ${seed}`, async () => {
+    const story: string[] = [];
+    await play(seed, story).catch((error) => {
+      console.error(story.join("\n"));
+      throw error;
+    });
+  });
+}
