@@ -115,7 +115,7 @@ test("a worker with one name reports no queue", async () => {
   await worker.done;
   assert.deepEqual(seen, [
     { type: "started", id: "a", attempt: 1 },
-    ["signal", "stopping", "attempt"],
+    ["signal", "stopping", "renew", "permit", "attempt"],
     { type: "acked", id: "a" },
   ]);
   assert.deepEqual(Object.keys(worker), ["owner", "metrics", "held", "done", "stop"]);
