@@ -11,7 +11,7 @@ import { dirname, join } from "node:path";
 import process from "node:process";
 import { agentq, median, plainEnv } from "./lib/beside.ts";
 
-const ROUNDS = 3;
+const [ROUNDS, JOBS] = [3, 4];
 const [what, ...sizes] = process.argv.slice(2);
 
 type Shell = (script: string) => string;
@@ -61,8 +61,8 @@ function setup(files: number): void {
     const [ours, gits]: [number[], number[]] = [[], []];
     for (let round = 0; round < ROUNDS; round++) {
       const idle = seconds(night);
-      shell("agentq queue enqueue night Job");
-      ours.push(seconds(night) - idle);
+      shell(`seq ${JOBS} | agentq queue enqueue night --lines`);
+      ours.push((seconds(night) - idle) / JOBS);
       gits.push(seconds(`git clone -q ../origin.git ../git-${round}`));
     }
     const [job, git] = [median(ours), median(gits)];

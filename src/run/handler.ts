@@ -38,14 +38,8 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
     const { id, token, data } = message;
     const digest = digestOf(data);
     const job = { queue, id, name: token ?? digest };
-    // What an earlier release has enqueued has no token.
-    const mayBeOld = token === undefined;
-    const record = records.hold(
-      job,
-      message,
-      () => mayBeOld ? progressInSlots(source, id, digest) : {},
-    );
-    if (mayBeOld) takeOverSlot(source, record.current);
+    const record = records.hold(job, message, () => progressInSlots(source, id, digest));
+    takeOverSlot(source, record.current);
     return openWorkplace(run, record, {
       ...{ ...run.clientOptions, signal },
       onProgress: (event) => options.onProgress?.({ ...event, id }),
