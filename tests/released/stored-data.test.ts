@@ -461,6 +461,10 @@ since("0.17.0")(
   (version) => {
     const { dir, run } = unpack(`${version}/slot`);
     const slot = join(dir, "state/slots/6e1ab93306e9/1");
+    // Before the pause, nothing was submitted.
+    for (const path of ["../../../submissions", ".git/agentq-tasks", ".git/refs/agentq-tasks"]) {
+      rmSync(join(slot, path), { recursive: true });
+    }
     writeFileSync(
       `${slot}.json`,
       readFileSync(`${slot}.json`, "utf8").replace('"finished"', '"unfinished"'),
