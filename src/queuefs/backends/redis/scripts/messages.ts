@@ -1,12 +1,16 @@
 /** Scripts that enqueue, deliver and settle messages. A receipt is three arguments: id, "lease" or "owner", token. */
 import { queueScript } from "./prelude.ts";
 
-/** Lua fragment that refuses a server which may evict any key. It runs only when `last_updated` is due. */
-const refuseEviction = `
+/**
+ * Lua fragment that refuses a server which may evict a key that does not expire, as `warnings.ts` decides it. It runs
+ * only when `last_updated` is due.
+ */
+export const refuseEviction = `
 local memory = ARGV[2] ~= '' and redis.pcall('INFO', 'memory')
-if type(memory) == 'string' and string.find(memory, '%smaxmemory:[1-9]') then
-  local policy = string.match(memory, 'maxmemory_policy:(allkeys%S+)')
-  if policy then return redis.error_reply('EVICTS ' .. policy) end
+local policy = type(memory) == 'string' and string.match(memory, 'maxmemory_policy:(%S+)')
+if policy and policy ~= 'noeviction' and not string.find(policy, '^volatile%-') then
+  local unlimited = string.find(policy, '^allkeys%-') and string.find(memory, '%smaxmemory:0%s')
+  if not unlimited then return redis.error_reply('EVICTS ' .. policy) end
 end
 `;
 
@@ -200,7 +204,7 @@ return { outcomes, answer }
 
 /**
  * Like ACK_DEQUEUE, for any ending. Each receipt is preceded by the ending's name ("untried" is a "fail" that counts no
- * attempt) and the reason of a failure, the delay of a requeue in milliseconds, or "".
+ * attempt) and the reason of a failure, a delay in milliseconds, or "".
  * Released messages return to their old positions together.
  */
 export const SETTLE_DEQUEUE = queueScript(
@@ -218,7 +222,9 @@ for j = 6, #ARGV, 5 do
     if r and how == 'fail' then outcome = fail(id, r, ARGV[j + 1], now_ms()) end
     if r and how == 'untried' then outcome = fail(id, r, ARGV[j + 1], now_ms(), 0) end
     if r and how == 'requeue' then outcome = retry_later(id, r, tonumber(ARGV[j + 1]) or 0) end
-    if r and how == 'release' then outcome = give_back(id, r, back, members) end
+    if r and how == 'release' then
+      outcome = postpone(id, r, tonumber(ARGV[j + 1]) or 0) or give_back(id, r, back, members)
+    end
     outcomes[#outcomes + 1] = outcome
   end
 end
