@@ -8,6 +8,7 @@ import { cachesOf, type Install, locksOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { type Family, namesIn, type Place, read } from "./family.ts";
 import { fieldsOf, isWithin, type NodePackage, packagesOf } from "./node-packages.ts";
+import { storeVariables, withPrivateStore } from "./shared-stores.ts";
 
 const INSTALL_SCRIPT =
   /^(pnpm:devPreinstall|(pre|post)?(install|prepare|dependencies)|prepublish)$/;
@@ -131,10 +132,8 @@ export const node: Family = {
   },
   script(install, place, isKept) {
     const offline = isKept ? " npm_config_prefer_offline=true" : "";
-    // Bun would link the files of its cache, so that a check could change later installs.
-    const copies = install.manager === "bun" && !hasFlag(install, /^--backend/);
-    const command = install.command + (copies ? " --backend=copyfile" : "");
-    return `${ENVIRONMENT}${offline}; ${[command, ...prismaCommands(install, place)].join(" && ")}`;
+    const commands = [withPrivateStore(install), ...prismaCommands(install, place)];
+    return `${ENVIRONMENT}${offline}; ${storeVariables([install])}${commands.join(" && ")}`;
   },
 };
 

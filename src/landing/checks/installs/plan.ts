@@ -30,6 +30,7 @@ import {
   type Seal,
   writeSeals,
 } from "./seal.ts";
+import { copyHardLinks, storeVariables } from "./shared-stores.ts";
 
 const FAMILIES = [others, node, python];
 const familyOf = ({ manager }: Install): Family =>
@@ -51,7 +52,7 @@ const RESOLVED = "resolved";
 
 /** What a check's shell runs first, so that it finds the installed programs. */
 export const preludeOf = (command: string, installs: readonly Install[]): string =>
-  programsFor(command, installs) + activationFor(command, installs);
+  storeVariables(installs) + programsFor(command, installs) + activationFor(command, installs);
 
 const inFolder = ({ folder }: Install, script: string): string =>
   folder === "" ? script : `cd ${shellWord(`./${folder}`)} || exit; ${script}`;
@@ -201,6 +202,7 @@ function sealOf(
   written: Written,
 ): Seal | undefined {
   const folders = family.folders(place, own);
+  copyHardLinks(place, folders);
   const paths = own.flatMap((install) => written.get(install) ?? []);
   // The receipt covers these files, so the same edit follows for as long as it holds. `npm install` often makes one.
   const isManifest = pathMatcher(manifestsOf(own));
