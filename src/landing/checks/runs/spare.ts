@@ -41,7 +41,7 @@ const spareOf = (path: string): string => join(dirname(path), SPARE + basename(p
 const readSpare = (path: string) => readJson(join(spareOf(path), "spare.json"), spareSchema);
 
 /** Paths in a checkout have one character for each byte. */
-const below = (folder: string | Buffer, path: string | number): Buffer =>
+export const below = (folder: string | Buffer, path: string | number): Buffer =>
   Buffer.concat([Buffer.from(folder), Buffer.from(`/${path}`, "latin1")]);
 
 export const isWithin = (paths: readonly string[], path: string): boolean =>
@@ -142,7 +142,7 @@ async function save(
   }
 }
 
-async function copyTree(from: Buffer, to: Buffer): Promise<void> {
+export async function copyTree(from: Buffer, to: Buffer): Promise<void> {
   const stat = fs.lstatSync(from);
   if (stat.isSymbolicLink()) return fs.symlinkSync(fs.readlinkSync(from, "buffer"), to);
   if (stat.isDirectory()) {
