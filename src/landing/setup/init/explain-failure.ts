@@ -1,6 +1,7 @@
 /** Suggests why the checks failed in `init --try` or in a set-up, from what differs between the clone and a clean checkout. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { shellWord } from "../../../platform/process/shell-word.ts";
 import { type BranchConfig, CONFIG_FILE } from "../../settings/branch-config.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import type { IsIgnored } from "../../checks/checkouts/ignored-paths.ts";
@@ -98,14 +99,20 @@ function explainOutput(trial: FailedTrial): string[] {
       JSON.stringify(ignored.slice(0, MAX_NAMED))
     }`,
     own.length > 0 &&
-    `The output names ${
-      list(own)
-    }, which init wrote. If the project's formatter objects, run it on these files.`,
+    `The output names ${list(own)}, which init wrote. ${formatterAdvice(own, output)}`,
     ...programs.length === 0 ? explainHiddenFolder(trial) : [],
     failures.some(({ isSetup }) => isSetup)
       ? `The install failed, so no check ran. Fix the error above, or correct "${installer}" in ${CONFIG_FILE}.`
       : `If the command also fails in your clone, fix that or correct "verify" in ${CONFIG_FILE}. If it passes there, add the step that it relies on, such as a build.`,
   ].filter((sentence) => sentence !== false);
+}
+
+function formatterAdvice(paths: readonly string[], output: string): string {
+  if (!/\bRun Prettier\b/.test(output)) {
+    return "If the project's formatter objects, run it on these files.";
+  }
+  const words = paths.map((path) => shellWord(path)).join(" ");
+  return `To give them the project's style, run this in the top folder: npx prettier --write ${words}`;
 }
 
 export function explainHiddenFolder(
