@@ -75,6 +75,19 @@ scenario("a warmed machine lands offline, and no run finds what a check has adde
   assert.equal(installs(), 2);
 });
 
+scenario("each run finds what a test tool has downloaded during the warm-up", async () => {
+  const { agent, installs, lands } = await npmProject({
+    files: { "check.sh": `${ADDS} && echo 1 >node_modules/.cache/tool && touch node_modules/made` },
+  });
+  assert.equal((await runJson(agent, ["warm", "--checks"])).isReady, true);
+  const finds = "grep -qx 1 node_modules/.cache/tool && test ! -e node_modules/made";
+  assert.ok(await lands({ "check.sh": `${finds} && echo 2 >node_modules/.cache/tool` }));
+  assert.ok(await lands({ "check.sh": `${finds} && rm -r node_modules/.cache` }));
+  assert.ok(await lands({ "check.sh": finds }));
+  assert.equal(installs(), 1);
+  assert.ok(await lands({ "check.sh": ADDS, ".npmrc": "# Another installation\n" }));
+});
+
 scenario("a retry without caches falls back on the warmed installation", async () => {
   const { agent, installs, goOffline, lands } = await npmProject({ files: { "check.sh": ADDS } });
   await runJson(agent, ["warm"]);

@@ -130,6 +130,11 @@ scenario("it names the cause of a failure", async () => {
       [{ run: "make a", paths: ["/elsewhere"] }, undefined, /^Not installed: notool\./],
       [{ run: "sleep 60", timeout: 0.1 }, undefined, /^The command did not end/],
       [{ run: "echo '[warn] AGENTS.md'; false" }, undefined, /^The output names AGENTS.md,/],
+      [
+        { run: "echo '[warn] AGENTS.md'; echo 'Run Prettier with --write to fix.'; false" },
+        undefined,
+        /: npx prettier --write AGENTS.md$/,
+      ],
       [{ run: "false" }, undefined, /^If the command also fails in your clone/],
       [{ run: "true" }, { run: "false" }, /^The install failed/],
       [{ run: "true" }, { run: "nopm install" }, /^Not installed: nopm\./],

@@ -78,10 +78,13 @@ test("an installation depends on what its lists and manifests name, and on store
   ]);
 });
 
-test("Go's download may fail, and Cargo's may not", () => {
+test("Go's download may fail, and Cargo's only without a lock file", () => {
   const root = tempDir();
-  const run = (text) =>
-    sh(`PATH=${root}; ${others.script(parseInstall(text), placeOf(root, []), false)} `, root);
+  const run = (text, ...tracked) =>
+    sh(`PATH=${root}; ${others.script(parseInstall(text), placeOf(root, tracked), false)} `, root);
   run("go mod download");
+  run("cargo fetch", "examples/a/Cargo.lock");
+  assert.throws(() => run("cargo fetch", "Cargo.lock"));
+  assert.throws(() => run("cd member && cargo fetch", "Cargo.lock"), /cargo.*not found/);
   assert.throws(() => run("cargo fetch --locked"));
 });
