@@ -3,6 +3,7 @@
  * breaking the seal. Through a hard link, it would also change the store, and so every later installation.
  */
 import fs from "node:fs";
+import { posix } from "node:path";
 import { ioError } from "../../../platform/fs/durable.ts";
 import { fsPath } from "../../../platform/fs/path-bytes.ts";
 import type { Install } from "../../settings/install.ts";
@@ -49,7 +50,8 @@ export function copyHardLinks({ files }: Place, roots: readonly string[]): void 
       files.list(path).forEach(({ name }) => pending.push(`${path}/${name}`));
     }
     if (!stat?.isFile() || stat.nlink === 1) continue;
-    const [file, copy] = [fsPath(files.root, path), fsPath(files.root, `${path}.agentq`)];
+    const file = fsPath(files.root, path);
+    const copy = fsPath(files.root, posix.join(path, "../.agentq-copy"));
     try {
       fs.copyFileSync(file, copy, fs.constants.COPYFILE_EXCL | fs.constants.COPYFILE_FICLONE);
       fs.utimesSync(copy, stat.atimeMs / 1000, stat.mtimeMs / 1000);
