@@ -13,7 +13,17 @@ export interface Place {
   readonly ownCache: readonly string[];
   /** Lists the untracked paths, without entering caches. Absent where nothing is installed. */
   readonly untracked?: () => string[];
+  /** Starts to note which of these tracked files are read. Absent where nothing is installed. */
+  readonly watch?: (paths: readonly string[]) => Watch;
 }
+
+export interface Reads {
+  readonly paths: string[];
+  readonly usedGit: boolean;
+}
+
+/** Returns what was read since the watch began, or null if that is unknown. */
+export type Watch = () => Reads | null;
 
 export const placeOf = (
   path: string,
@@ -30,12 +40,16 @@ export interface Family {
   folders(place: Place, installs: readonly Install[]): string[];
   /** Downloads in the checkout. Like an uncommitted lock file, they stay for an install from the same manifests. */
   downloads?(place: Place, installs: readonly Install[]): string[];
-  /** What the installation depends on besides the manifests. It is kept only while this text stays the same. */
+  /** The tracked files that they may read, besides the manifests. */
+  inputs?(place: Place, installs: readonly Install[]): string[];
+  /** What the installation depends on besides those files. It is kept only while this text stays the same. */
   conditions?(place: Place, installs: readonly Install[]): string;
   /** Why the commands must run although the packages are there. Null if they would do nothing but the `skipped` scripts. */
   whyAgain(place: Place, installs: readonly Install[], skipped?: readonly string[]): string | null;
   /** The files in these folders that were built from the checkout. Absent if they cannot be told apart. */
   ownFiles?(place: Place, folders: readonly string[]): string[];
+  /** What the packages that were built from the checkout require. A build may take that from any file. */
+  requirements?(place: Place, folders: readonly string[]): string;
   /** The shell text for one command. @param isKept whether this machine has fetched its packages */
   script(install: Install, place: Place, isKept: boolean): string;
 }

@@ -38,7 +38,10 @@ function fieldsIn(place: Place, folder: string, name: string): Fields {
 
 /** A member too many costs only an install, so exceptions are ignored, and rare syntax stands for every folder. */
 function packageIn(place: Place, folder: string, isRecursive: boolean): NodePackage {
-  const manifest = fieldsIn(place, folder, "package.json");
+  const manifest: Fields = Object.assign(
+    {},
+    ...["package.yaml", "package.json"].map((name) => fieldsIn(place, folder, name)),
+  );
   const members = [
     manifest.workspaces,
     fieldsIn(place, folder, "pnpm-workspace.yaml").packages,
@@ -55,7 +58,7 @@ function packageIn(place: Place, folder: string, isRecursive: boolean): NodePack
 
 /** The package of each install, the workspaces around it, and their members. */
 export function packagesOf(place: Place, installs: readonly Install[]): NodePackage[] {
-  const manifests = named(place, /^(package\.json|pnpm-workspace\.yaml|deno\.jsonc?)$/);
+  const manifests = named(place, /^(package\.(json5?|yaml)|pnpm-workspace\.yaml|deno\.jsonc?)$/);
   const folders = [...new Set(manifests.map(parentOf))];
   const found = new Map<string, NodePackage>();
   for (const { folder, words } of installs) {

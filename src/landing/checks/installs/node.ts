@@ -7,23 +7,31 @@ import { shellWord } from "../../../platform/process/shell-word.ts";
 import { cachesOf, type Install, locksOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { type Family, namesIn, type Place, read } from "./family.ts";
+import { DEPENDENCY_FIELD, nodeInputs, programsOf } from "./node-inputs.ts";
 import { fieldsOf, isWithin, type NodePackage, packagesOf } from "./node-packages.ts";
 
 const INSTALL_SCRIPT =
   /^(pnpm:devPreinstall|(pre|post)?(install|prepare|dependencies)|prepublish)$/;
 /** Install scripts that read nothing but manifests. */
 export const BUILDS_NOTHING: RegExp =
-  /^(npx )?(husky( install)?|simple-git-hooks|lefthook install|patch-package|only-allow \w+)?( \|\| true)?$/;
-const DEPENDENCY_FIELD = /^(\w*[dD]ependencies|overrides|resolutions|pnpm)$/;
+  /^(npx )?(husky( install)?|simple-git-hooks|patch-package|only-allow \w+)?( \|\| true)?$/;
 /** A version, in JSON, that names a file or folder. */
 const LOCAL_VERSION = /:"([^"]*@)?(file:|portal:|exec:|\.\.?[/"])/;
 /** How pnpm's lock file lists a folder or archive of which it installs a copy. */
 const PNPM_COPY = /type: directory|tarball: file:/;
 
 /** An image may set these for its application, and the manager would then omit the test tools. */
-export const ENVIRONMENT: string =
-  "unset NODE_ENV YARN_PRODUCTION NPM_CONFIG_PRODUCTION npm_config_production " +
+const ENVIRONMENT = "unset NODE_ENV YARN_PRODUCTION NPM_CONFIG_PRODUCTION npm_config_production " +
   "NPM_CONFIG_OMIT npm_config_omit; export npm_config_audit=false npm_config_fund=false";
+
+/** pnpm would take the output of a dependency's script from its store, whatever the script has read. */
+const PNPM_RUNS_SCRIPTS =
+  " npm_config_side_effects_cache=false pnpm_config_side_effects_cache=false";
+
+/** The shell text that sets the manager's variables. @param isKept whether this machine has fetched the packages */
+export const environmentOf = ({ manager }: Install, isKept: boolean): string =>
+  ENVIRONMENT + (isKept ? " npm_config_prefer_offline=true" : "") +
+  (manager === "pnpm" ? PNPM_RUNS_SCRIPTS : "");
 
 const shown = (path: string): string => shownPath(pathText(path));
 const hasFlag = ({ words }: Install, flag: RegExp): boolean => words.some((one) => flag.test(one));
@@ -103,17 +111,12 @@ export const node: Family = {
       ).filter((path) => !apart.includes(path));
   },
   downloads: (_, installs) => yarnCaches(installs),
+  inputs: nodeInputs,
   // A manager links a member's program only if it exists, and pnpm reads its first line.
   conditions: (place, installs) =>
     JSON.stringify(
-      packagesOf(place, installs).flatMap(({ folder, manifest: { bin, directories } }) => {
-        const listed = typeof bin === "string" ? [bin] : Object.values(fieldsOf(bin));
-        const starts = [...listed, fieldsOf(directories).bin]
-          .filter((path) => typeof path === "string")
-          .map((path) => posix.join(folder, byteString(path), "."));
-        return starts.flatMap((start) => place.tracked.filter((path) => isWithin(start, path)))
-          .map((path) => [path, place.files.glance(path)?.mode, /^#!.*/.exec(read(place, path))]);
-      }),
+      programsOf(place, installs)
+        .map((path) => [path, place.files.glance(path)?.mode, /^#!.*/.exec(read(place, path))]),
     ),
   whyAgain(place, installs, skipped = []) {
     for (const install of installs) {
@@ -130,11 +133,12 @@ export const node: Family = {
     return null;
   },
   script(install, place, isKept) {
-    const offline = isKept ? " npm_config_prefer_offline=true" : "";
     // Bun would link the files of its cache, so that a check could change later installs.
     const copies = install.manager === "bun" && !hasFlag(install, /^--backend/);
     const command = install.command + (copies ? " --backend=copyfile" : "");
-    return `${ENVIRONMENT}${offline}; ${[command, ...prismaCommands(install, place)].join(" && ")}`;
+    return `${environmentOf(install, isKept)}; ${
+      [command, ...prismaCommands(install, place)].join(" && ")
+    }`;
   },
 };
 

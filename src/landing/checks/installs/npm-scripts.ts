@@ -5,15 +5,12 @@
  *     every run    those scripts, which therefore always find `node_modules` as npm has left it
  */
 import { posix } from "node:path";
-import { attempt } from "../../../errors.ts";
-import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import type { Install } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
-import { type Family, type Place, read } from "./family.ts";
-import { BUILDS_NOTHING, ENVIRONMENT, node, prismaCommands } from "./node.ts";
+import type { Family, Place } from "./family.ts";
+import { BUILDS_NOTHING, environmentOf, node, prismaCommands } from "./node.ts";
 import { fieldsOf, packagesOf } from "./node-packages.ts";
-import type { Seal } from "./seal.ts";
 
 /** What npm runs after the dependencies are complete, in its order. The time of `preinstall` depends on its version. */
 const EVENTS = ["install", "postinstall", "prepublish", "preprepare", "prepare", "postprepare"];
@@ -72,24 +69,7 @@ export function splitOf(place: Place, installs: readonly Install[]): Split | nul
       script: (one, now, isKept) => node.script({ ...one, command }, now, isKept),
     },
     scripts: (isKept) =>
-      `${ENVIRONMENT}${isKept ? " npm_config_prefer_offline=true" : ""}; ` +
+      `${environmentOf(install, isKept)}; ` +
       `test ${setting("ignore-scripts")} != true || exit 0; ${findShell}; ${runs.join(" && ")}`,
   };
-}
-
-/** The variables through which a dependency's install script finds the project. */
-const FINDS_PROJECT = /INIT_CWD|npm_config_local_prefix/;
-
-/** Whether an installed dependency has an install script, and mentions a way to the project's files. */
-export function mayReadProject(place: Place, { folder }: Install, { entries }: Seal): boolean {
-  const inFolder = (path: string): string => posix.join(byteString(folder), byteString(path));
-  const record = attempt(() =>
-    JSON.parse(read(place, inFolder("node_modules/.package-lock.json")))
-  );
-  const folders = Object.entries(fieldsOf(record?.packages))
-    .filter(([, facts]) => fieldsOf(facts).hasInstallScript).map(([path]) => inFolder(`${path}/`));
-  return entries.some(([path]) =>
-    folders.some((start) => path.startsWith(start)) && /\.([cm]?js|json|sh)$/.test(path) &&
-    FINDS_PROJECT.test(read(place, path))
-  );
 }

@@ -16,9 +16,21 @@ import { shellWord } from "../../../platform/process/shell-word.ts";
 import { type Install, locksOf, manifestsOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { quietly } from "../../../platform/quietly.ts";
-import { type Family, named, type Place } from "./family.ts";
+import { digestOf } from "../checkouts/traits.ts";
+import {
+  acceptRebuild,
+  addedPaths,
+  dueScripts,
+  hasSameSources,
+  rebuildScript,
+  recordScripts,
+  type ScriptRecord,
+  whyNotRebuilt,
+} from "./dependency-scripts.ts";
+import { type Family, named, type Place, type Reads, type Watch } from "./family.ts";
+import { digestOfFile } from "./inputs.ts";
 import { node, programsFor } from "./node.ts";
-import { mayReadProject, type Split, splitOf } from "./npm-scripts.ts";
+import { type Split, splitOf } from "./npm-scripts.ts";
 import { others } from "./others.ts";
 import { activationFor, BUILD_FILE, python } from "./python.ts";
 import {
@@ -35,10 +47,12 @@ const FAMILIES = [others, node, python];
 const familyOf = ({ manager }: Install): Family =>
   FAMILIES.find(({ managers }) => managers.includes(manager))!;
 
+type Group = Pick<Part, "family" | "own">;
+
 const groupsOf = (
   installs: readonly Install[],
   split?: Split | null,
-): Pick<Part, "family" | "own">[] =>
+): Group[] =>
   [...new Set(installs.map(familyOf))].map((family) => (
     {
       family: family === node && split ? split.family : family,
@@ -48,6 +62,24 @@ const groupsOf = (
 
 /** The name of the seal for uncommitted lock files and downloads. A family's seal has the name of its first manager. */
 const RESOLVED = "resolved";
+
+/** A seal, with what its packages were made from. */
+interface FamilySeal extends Seal {
+  readonly scripts?: ScriptRecord | undefined;
+  readonly requirements?: string | undefined;
+}
+
+/** The tracked files that an install may read, besides its manifests. */
+export const inputsOf = (install: Install, place: Place): string[] =>
+  familyOf(install).inputs?.(place, [install]) ?? [];
+
+function conditionsOf(place: Place, { family, own }: Group): string | undefined {
+  const inputs = family.inputs?.(place, own).map((path) => [path, digestOfFile(place, path)]);
+  return inputs && digestOf(inputs, family.conditions?.(place, own));
+}
+
+const isMadeFrom = (place: Place, own: readonly Install[], seal?: FamilySeal): boolean =>
+  seal?.scripts === undefined || hasSameSources(place, own, seal.scripts);
 
 /** What a check's shell runs first, so that it finds the installed programs. */
 export const preludeOf = (command: string, installs: readonly Install[]): string =>
@@ -83,6 +115,8 @@ export interface InstallStep {
   script(written: Written): string;
   /** Only the checkout's own packages are missing. */
   readonly isRepeat: boolean;
+  /** Call it as soon as the script has passed. Returns false if the kept packages do not suit this commit after all. */
+  finish?(): boolean;
 }
 
 /** For each command, the paths that it has written and that the next checkout will remove or restore. */
@@ -111,8 +145,9 @@ interface Part {
 export function hasSameConditions(place: Place, installs: readonly Install[]): boolean {
   const { byName } = readSeals(place.files.root);
   return groupsOf(installs).every(({ family, own }) => {
-    const sealed = byName[family.managers[0]!]?.conditions;
-    return sealed === undefined || sealed === family.conditions?.(place, own);
+    const seal = byName[family.managers[0]!];
+    return seal?.conditions === undefined ||
+      seal.conditions === conditionsOf(place, { family, own }) && isMadeFrom(place, own, seal);
   });
 }
 
@@ -127,7 +162,7 @@ export function prepareInstalls(
   const split = splitOf(place, installs);
   const groups = groupsOf(installs, split);
   const { byName, writtenMs } = readSeals(root);
-  const seals: Record<string, Seal | undefined> = holds ? { ...byName } : {};
+  const seals: Record<string, FamilySeal | undefined> = holds ? { ...byName } : {};
 
   /** Restores what the seal lists, or else removes all of it. */
   function keep(name: string, roots: readonly string[], isWanted: boolean): boolean {
@@ -141,14 +176,17 @@ export function prepareInstalls(
     ...installs.flatMap(locksOf).map(byteString),
     ...groups.flatMap(({ family, own }) => family.downloads?.(place, own) ?? []),
   ];
+  // Restoring a family may rewrite a manifest that is an input of another.
+  const allConditions = groups.map((group) => conditionsOf(place, group));
   const isResolved = keep(RESOLVED, resolved, true);
-  const parts = groups.map(({ family, own }): Part => {
+  const parts = groups.map(({ family, own }, index): Part => {
     const [name, folders] = [family.managers[0]!, family.folders(place, own)];
     const always = family.whyAgain(place, own);
-    const conditions = family.conditions?.(place, own);
+    const conditions = allConditions[index];
     const last = seals[name];
     const canKeep = always === null || family.ownFiles !== undefined;
-    const isKept = keep(name, folders, isResolved && canKeep && last?.conditions === conditions);
+    const isCurrent = last?.conditions === conditions && isMadeFrom(place, own, last);
+    const isKept = keep(name, folders, isResolved && canKeep && isCurrent);
     const why = isKept || !canKeep
       ? always
       : last?.whyAgain ?? "the installation has changed since the last run";
@@ -159,11 +197,48 @@ export function prepareInstalls(
   if (parts.some(({ isKept }) => !isKept)) writeSeals(root, seals);
   if (installs.some(({ manager }) => manager === "uv")) renewBuildFiles(place);
 
+  const watched: (Reads | null)[] = [];
+
+  function commandStep(install: Install, { family, own, isKept, isRepeat }: Part): InstallStep {
+    const isWatched = family.managers === node.managers && family.whyAgain(place, own) === null;
+    let watch: Watch | undefined;
+    function script(): string {
+      const text = family.script(install, reopened(), family.ownFiles ? isKept : holds);
+      if (isWatched) watch = place.watch?.(place.tracked);
+      return inFolder(install, text);
+    }
+    function finish(): boolean {
+      if (isWatched) watched.push(watch?.() ?? null);
+      if (!isKept || install !== own.at(-1)) return true;
+      const required = family.requirements?.(reopened(), family.folders(place, own));
+      return required === seals[family.managers[0]!]!.requirements;
+    }
+    return { install, script, isRepeat, finish };
+  }
+
+  function rebuildSteps(install: Install, { family, own }: Part): InstallStep[] {
+    const record = seals.npm?.scripts;
+    const names = record ? dueScripts(place, install, own, record) : [];
+    if (record === undefined || names.length === 0) return [];
+    let watch: Watch | undefined;
+    function script(): string {
+      const text = rebuildScript(place, install, names);
+      watch = place.watch?.(addedPaths(place, record!));
+      return inFolder(install, text);
+    }
+    function finish(): boolean {
+      const now = reopened();
+      if (!acceptRebuild(now, install, record!, watch?.() ?? null)) return false;
+      const entries = entriesOf(now, family.folders(now, own));
+      seals.npm = { ...seals.npm, entries, scripts: { ...record!, paths: place.tracked } };
+      return true;
+    }
+    return [{ install, script, isRepeat: true, finish }];
+  }
+
   const steps = installs.flatMap((install): InstallStep[] => {
-    const { family, isKept, isRepeat, why } = parts.find(({ own }) => own.includes(install))!;
-    const script = () =>
-      inFolder(install, family.script(install, reopened(), family.ownFiles ? isKept : holds));
-    return why === null ? [] : [{ install, script, isRepeat }];
+    const part = parts.find(({ own }) => own.includes(install))!;
+    return part.why === null ? rebuildSteps(install, part) : [commandStep(install, part)];
   });
 
   function seal(written: Written): void {
@@ -171,11 +246,15 @@ export function prepareInstalls(
     const now = reopened();
     seals[RESOLVED] = { entries: entriesOf(now, resolved) };
     for (const part of parts.filter(({ isKept }) => !isKept)) {
-      seals[part.family.managers[0]!] = sealOf(part, now, written);
+      seals[part.family.managers[0]!] = sealOf(part, now, written, watched);
     }
     writeSeals(root, seals);
   }
-  const notes = holds ? parts.map((part) => noteOf(part, part.family === split?.family)) : [];
+  const notes = (holds ? parts : []).map((part) => {
+    const runsScripts = part.family === split?.family ||
+      part.why === null && steps.some(({ install }) => part.own.includes(install));
+    return noteOf(part, runsScripts);
+  });
   if (split === null) return { steps, notes, seal };
 
   // The scripts run after the seal, so the next run treats what they write like the work of a check.
@@ -185,12 +264,9 @@ export function prepareInstalls(
     return inFolder(install, split!.scripts(isKept));
   }
   function noteEdits(): void {
-    if (isKept) return;
-    const whyAgain = isIntact(reopened(), seals.npm!, writtenMs)
-      ? mayReadProject(reopened(), install, seals.npm!) &&
-        "a dependency's script may read the project"
-      : "its scripts change installed packages";
-    if (whyAgain) writeSeals(root, { ...seals, npm: { whyAgain, entries: [] } });
+    if (isKept || isIntact(reopened(), seals.npm!, writtenMs)) return;
+    const whyAgain = "its scripts change installed packages";
+    writeSeals(root, { ...seals, npm: { whyAgain, entries: [] } });
   }
   return { steps: [...steps, { install, script, isRepeat: isKept }], notes, seal: noteEdits };
 }
@@ -199,7 +275,8 @@ function sealOf(
   { family, own, conditions }: Part,
   place: Place,
   written: Written,
-): Seal | undefined {
+  watched: readonly (Reads | null)[],
+): FamilySeal | undefined {
   const folders = family.folders(place, own);
   const paths = own.flatMap((install) => written.get(install) ?? []);
   // The receipt covers these files, so the same edit follows for as long as it holds. `npm install` often makes one.
@@ -220,12 +297,17 @@ function sealOf(
       (lost && `it writes ${shownPath(pathText(lost))}, which no run keeps`);
     if (whyAgain) return { whyAgain, entries: [] };
   }
-  return { conditions, rewritten, entries: entriesOf(place, folders, built) };
+  const entries = entriesOf(place, folders, built);
+  const scripts = built === undefined ? recordScripts(place, own, entries, watched) : undefined;
+  const whyAgain = scripts && whyNotRebuilt(own, scripts);
+  if (whyAgain) return { whyAgain, entries: [] };
+  const requirements = family.requirements?.(place, folders);
+  return { conditions, rewritten, entries, scripts, requirements };
 }
 
-function noteOf({ own, isKept, why }: Part, isSplit: boolean): string {
+function noteOf({ own, isKept, why }: Part, runsScripts: boolean): string {
   const what = own.map(({ text }) => text).join(" and ");
-  if (isKept && isSplit) return `keeping the packages, and running the scripts of ${what}`;
+  if (isKept && runsScripts) return `keeping the packages, and running the scripts of ${what}`;
   if (why === null) return `${what} has nothing to do`;
   return isKept ? `keeping the packages, and running ${what}` : `running ${what}, because ${why}`;
 }

@@ -1,4 +1,5 @@
 /** The files that a Python install reads, whatever their names are. The manifests are only the usual ones. */
+import process from "node:process";
 import { join, posix } from "node:path";
 import { readSparseIndex } from "../../../git/index/index-file.ts";
 import { isGitlinkMode } from "../../../git/objects/tree.ts";
@@ -7,6 +8,7 @@ import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { type Install, locksOf } from "../../settings/install.ts";
 import { digestOf } from "../checkouts/traits.ts";
+import { namedByCommands, pathsFrom, settingsIn } from "./inputs.ts";
 import { named, type Place, read } from "./family.ts";
 
 const MANIFEST = /^(pyproject\.toml|setup\.(py|cfg))$/;
@@ -16,28 +18,23 @@ const SEARCH = /find[-_]links|(^|\s)-f\s|"flat"/i;
 /** What a list includes, or what looks like a list. */
 const REFERENCE =
   /(?<=^ *(?:-[rc] *|--(?:requirement|constraint)[ =]+))[^\s=]+|[\w./-]+\.(txt|in|pip)\b/gm;
-/** A build reads these too, but they choose no package. */
-const DOCUMENT =
-  /(^|\/)(readme|licen[cs]e|copying|notice|authors|change|history|news|version|manifest\.in|cmakelists)[^/]*$/i;
 
-/** The tracked lists that the commands and the manifests name, and those that these name in turn. */
-export function listsReadBy(place: Place, installs: readonly Install[]): string[] {
+/** The tracked lists that the commands, the variables and the manifests name, and those that these name in turn. */
+function listsReadBy(place: Place, installs: readonly Install[]): string[] {
   const tracked = new Set(place.tracked);
   const manifests = named(place, MANIFEST);
   const found = new Set(manifests);
-  function add(folders: readonly string[], name: string): void {
-    for (const path of folders.map((folder) => posix.join(folder, byteString(name)))) {
-      if (tracked.has(path) && !DOCUMENT.test(path) && !ARCHIVE.test(path)) found.add(path);
-    }
+  function add(paths: readonly string[]): void {
+    for (const path of paths) if (tracked.has(path) && !ARCHIVE.test(path)) found.add(path);
   }
   const starts = installs.map(({ folder }) => byteString(folder));
-  for (const [index, { words }] of installs.entries()) {
-    for (const word of words) add([starts[index]!], word.replace(/^(--[\w-]+=|-[rc])/, ""));
-  }
+  const variables = Object.entries(process.env).filter(([name]) => /^(UV|PIP)_/.test(name));
+  add(namedByCommands(place, installs));
+  add(pathsFrom(starts, variables.flatMap(([, value = ""]) => value.split(" "))));
   for (const path of found) {
     const names = read(place, path).replace(/(^|\s)#.*/g, "$1").match(REFERENCE) ?? [];
     // pip finds an included list beside its file. A script may look in the current folder.
-    names.forEach((name) => add([posix.dirname(path), ...starts], name));
+    add(pathsFrom([parentOf(path), ...starts], names));
   }
   return [...found].slice(manifests.length);
 }
@@ -63,8 +60,11 @@ function storedPackages(place: Place, installs: readonly Install[], lists: strin
     .map(({ path, oid }) => `${path} ${oid}`);
 }
 
-export function pythonConditions(place: Place, installs: readonly Install[]): string {
-  const lists = listsReadBy(place, installs);
-  const texts = lists.map((path) => [path, read(place, path)]);
-  return digestOf([texts, storedPackages(place, installs, lists)]);
+export function pythonInputs(place: Place, installs: readonly Install[]): string[] {
+  const folders = installs.map(({ folder }) => byteString(folder));
+  const settings = settingsIn(place, [...folders, ...named(place, MANIFEST).map(parentOf)]);
+  return [...settings, ...listsReadBy(place, installs)];
 }
+
+export const pythonConditions = (place: Place, installs: readonly Install[]): string =>
+  digestOf(storedPackages(place, installs, listsReadBy(place, installs)));

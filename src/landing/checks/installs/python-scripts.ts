@@ -11,7 +11,7 @@ import { posix } from "node:path";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { hash } from "../../../platform/hash.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
-import type { Install } from "../../settings/install.ts";
+import { type Install, variablesOf } from "../../settings/install.ts";
 import { named, namesIn, type Place, read } from "./family.ts";
 import { activate } from "./python-activation.ts";
 
@@ -47,13 +47,13 @@ const noteOwn = (install: Install): string =>
   `{ grep -vxF -e "$before" ${LAST_LIST} >${listOf(install)}; true; }`;
 
 /** Spells another call with the command's variables, and with those of its options that match. */
-function callLike({ command, words }: Install, call: string, option = BUILD_OPTION): string {
-  const [variables] = /^(\w+=([^\s'"]|'[^']*'|"[^"]*")* +)*/.exec(command)!;
+function callLike(install: Install, call: string, option = BUILD_OPTION): string {
+  const { words } = install;
   const options = words.flatMap((word, index) => {
     if (option.test(word)) return words.slice(index, index + (word.includes("=") ? 1 : 2));
     return option === BUILD_OPTION && BUILD_SWITCH.test(word) ? [word] : [];
   });
-  return variables + [call, ...options.map((word) => shellWord(word))].join(" ");
+  return variablesOf(install) + [call, ...options.map((word) => shellWord(word))].join(" ");
 }
 
 export function pythonScript(install: Install, place: Place, isKept: boolean): string {

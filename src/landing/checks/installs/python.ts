@@ -4,7 +4,7 @@ import { posix } from "node:path";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { type Family, namesIn, type Place, read } from "./family.ts";
 import { PYTHON_MANAGERS } from "./python-activation.ts";
-import { pythonConditions } from "./python-inputs.ts";
+import { pythonConditions, pythonInputs } from "./python-inputs.ts";
 import { pythonScript } from "./python-scripts.ts";
 
 export { activationFor } from "./python-activation.ts";
@@ -15,9 +15,15 @@ export const python: Family = {
   folders: (_, installs) => [
     ...new Set(installs.map(({ folder }) => posix.join(byteString(folder), ".venv"))),
   ],
+  inputs: pythonInputs,
   conditions: pythonConditions,
   whyAgain: () => "a build may read any file",
   ownFiles: (place, folders) => folders.flatMap((folder) => ownFilesIn(place, folder)),
+  requirements: (place, folders) =>
+    folders.flatMap((folder) => ownFilesIn(place, folder))
+      .filter((path) => path.endsWith(".dist-info/METADATA"))
+      .flatMap((path) => read(place, path).match(/^(Name|Requires-Dist):.*/gm) ?? [])
+      .sort().join("\n"),
   script: pythonScript,
 };
 

@@ -8,6 +8,7 @@ import { type Place, placeOf } from "../installs/family.ts";
 import { changedFiles } from "./changed-files.ts";
 import { listUntracked, trackedIn } from "./checkout-state.ts";
 import type { Job } from "./job.ts";
+import { watchFiles } from "./read-files.ts";
 import { beginSetup, forgetSetup, isInstalled } from "./setup-receipt.ts";
 import { copyAside, putBack } from "./spare.ts";
 import type { Failure, Step } from "./step.ts";
@@ -15,6 +16,9 @@ import type { Check } from "./types.ts";
 
 /** A shorter setup is not worth waking the waiters, each of which then reads the origin. */
 const BRIEF_SETUP_MS = 1000;
+
+/** The kept packages do not suit the commit, which only repeating a part of the install could show. */
+const OUTDATED = "outdated";
 
 /** What a setup needs from the run that it is part of. */
 export interface SetupHost {
@@ -54,7 +58,11 @@ export async function runSetup(job: Job, check: Check, host: SetupHost): Promise
   const repeat = async () => setup.installs ? await runInstalls(job, check, host, true) : null;
   if (await isReusable(job, check)) {
     host.onReuse("kept");
-    return await repeat();
+    const repeated = await repeat();
+    if (repeated !== OUTDATED) return repeated;
+    host.say("installing afresh, because the kept packages do not suit this commit");
+    await host.reset(cacheRule(check.cache));
+    copyLocalFiles(job.path, job.localFiles);
   }
   await copyAside(job, check);
   const pending = beginSetup(job, check);
@@ -62,7 +70,10 @@ export async function runSetup(job: Job, check: Check, host: SetupHost): Promise
   const failure = setup.installs
     ? await runInstalls(job, check, host, false)
     : await announced(host, () => host.runStep(stepOf(check)));
-  if (failure !== null) return await fallBack(job, check, host, failure) ? await repeat() : failure;
+  if (failure !== null && failure !== OUTDATED) {
+    const repeated = await fallBack(job, check, host, failure) ? await repeat() : failure;
+    return repeated === OUTDATED ? failure : repeated;
+  }
   if (setup.cleanAfter) await host.reset(cacheRule(check.cache));
   pending.succeeded();
   return null;
@@ -78,6 +89,7 @@ async function isReusable(job: Job, check: Check): Promise<boolean> {
 const placeIn = (job: Job, check: Check): Place => ({
   ...placeOf(job.path, trackedIn(job).map(({ path }) => path), check.setup!.ownCache),
   untracked: () => listUntracked(job, check.cache),
+  watch: (paths) => watchFiles(job, paths),
 });
 
 const stepOf = (check: Check): Step => (
@@ -100,18 +112,19 @@ async function runInstalls(
   check: Check,
   host: SetupHost,
   holds: boolean,
-): Promise<Failure | null> {
+): Promise<Failure | typeof OUTDATED | null> {
   const { prepareInstalls } = await import("../installs/plan.ts");
   const { installs = [] } = check.setup!;
   const { steps, notes, seal } = prepareInstalls(placeIn(job, check), installs, holds);
   notes.forEach(host.say);
   const written = new Map<Install, string[]>();
-  async function runSteps(): Promise<Failure | null> {
-    for (const { install, script, isRepeat } of steps) {
+  async function runSteps(): Promise<Failure | typeof OUTDATED | null> {
+    for (const { install, script, isRepeat, finish } of steps) {
       const before = isRepeat ? null : new Set(transientPaths(job, check));
       const step = { ...stepOf(check), command: install.text, script: script(written), isRepeat };
       const failure = await host.runStep(step);
       if (failure !== null) return failure;
+      if (finish?.() === false) return OUTDATED;
       if (before) {
         written.set(
           install,
