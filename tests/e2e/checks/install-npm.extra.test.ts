@@ -17,7 +17,7 @@ async function npmProject(
   { script = ":", scripts = {}, files = {}, install = "npm install" } = {},
 ) {
   const [shared, HOME] = [tempDir(), tempDir()];
-  const postinstall = `echo >>${shared}/installs; ${script}`;
+  const postinstall = `test $npm_command = rebuild || echo >>${shared}/installs; ${script}`;
   const dep = { name: "dep", version: "1.0.0", bin: "dep.sh", scripts: { postinstall } };
   write(shared, "package/package.json", JSON.stringify(dep));
   write(shared, "package/dep.sh", "#!/bin/sh\n. ./check.sh\n");
@@ -113,6 +113,40 @@ scenario("a dependency's script that finds the project runs for each commit", as
   const { lands } = await npmProject({ script, scripts: PREPARES, files });
   assert.ok(await lands({}));
   assert.equal(await lands({ source: "bad" }), false);
+});
+
+scenario("a dependency's script leaves no output of a file that has changed or gone", async () => {
+  const script = 'for file in "$INIT_CWD"/models/*; do cp "$file" .; done';
+  const check = "git diff-index --quiet HEAD && cat node_modules/dep/*.model | grep -x good";
+  const files = { "models/a.model": "good", "models/b.model": "", "check.sh": check };
+  const { agent, installs, lands } = await npmProject({ script, files });
+  assert.ok(await lands({}));
+  assert.ok(await lands({}));
+  assert.equal(installs(), 1);
+  assert.ok(await lands({ "models/a.model": "", "models/c.model": "good" }));
+  assert.ok(await lands({ "models/d.model": "" }));
+  assert.equal(await lands({ "models/d.model": "\n", "models/c.model": "bad" }), false);
+  git(agent.dir, "rm", "-q", "models/c.model");
+  assert.equal(await lands({}), false);
+});
+
+scenario(
+  "a dependency's script may fail for a new file, but not for having run before",
+  async () => {
+    const { lands } = await npmProject({ script: 'mkdir built && test ! -e "$INIT_CWD/bad"' });
+    assert.ok(await lands({}));
+    assert.ok(await lands({}));
+    assert.equal(await lands({ bad: "" }), false);
+  },
+);
+
+scenario("a warmed machine lands although a dependency's script cannot download", async () => {
+  const script = `node -e 'fetch(process.env.npm_config_registry).then(() => process.exit())'`;
+  const { agent, installs, goOffline, lands } = await npmProject({ script });
+  await runJson(agent, ["warm"]);
+  goOffline();
+  assert.ok(await lands({}));
+  assert.equal(installs(), 1);
 });
 
 scenario("a script never finds what it wrote into node_modules in an earlier run", async () => {

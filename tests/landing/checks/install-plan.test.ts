@@ -6,6 +6,7 @@ import { test } from "node:test";
 import { placeOf } from "../../../src/landing/checks/installs/family.ts";
 import {
   describeInstall,
+  inputsOf,
   preludeOf,
   prepareInstalls,
 } from "../../../src/landing/checks/installs/plan.ts";
@@ -34,6 +35,8 @@ test("an install runs again only for the packages that it covers", () => {
     const [text, files, why] of [
       ["npm ci", { "package.json": { scripts: { prepare: "husky", build: "tsc" } } }, null],
       ["npm ci", { "package.json": "{" }, null],
+      ["yarn", { "package.json": { scripts: { prepare: "lefthook install" } } }, /script prepare/],
+      ["pnpm i", { "package.yaml": "scripts: {prepare: tsc}" }, /script prepare/],
       ["npm ci", { "package.json": BUILDS }, /own scripts/],
       ["npm install a", { "package.json": BUILDS }, /script prepare/],
       ["yarn", { "package.json": BUILDS }, /script prepare/],
@@ -85,6 +88,68 @@ test("a package's scripts get a fresh install if node_modules is a cache, or ano
   assert.match(why([uv, npm], ["node_modules/.cache"]), /own scripts/);
   assert.match(why([npm], ["node_modules"]), /script prepare/);
   assert.match(why([npm, uv], []), /script prepare/);
+});
+
+test("the inputs are the settings beside a manifest and what they name, but no sources", () => {
+  const inputs = {
+    ".yarnclean": "",
+    "web/package.json": {
+      ...{ main: "src/a.js", files: ["src/a.js"], scripts: { test: "node src/a.js" } },
+      workspaces: ["lib"],
+      resolutions: { a: "patch:a@1#./fixes/a" },
+      pnpm: { patchedDependencies: { b: "fixes/b c" } },
+    },
+    "web/pnpm-workspace.yaml": "patchedDependencies:\n  d@1: fixes/d # not src/a.js",
+    "web/.npmrc": "\ufeffpnpmfile=hooks.cjs\r\n",
+    "web/.prettierignore": "src/a.js",
+    ...{ "web/fixes/a": "", "web/fixes/b c": "", "web/fixes/d": "", "web/hooks.cjs": "" },
+    ...{ "web/package-lock.json": "", "web/lib/package.yaml": "", "web/lib/.env": "", rc: "" },
+  };
+  const files = { ...inputs, "web/src/a.js": "", "web/src/.eslintrc": "", "web/README.md": "" };
+  const place = placeOf(checkout(files), Object.keys(files));
+  const install = parseInstall("cd web && npm_config_userconfig=../rc pnpm install");
+  assert.deepEqual(inputsOf(install, place), Object.keys(inputs));
+});
+
+test("a dependency's script runs again unless the install's reads show that it need not", () => {
+  const [none, source] = [["package.json"], ["package.json", "a.js"]];
+  const [edit, add] = [{ "a.js": "2" }, { "b.js": "" }];
+  for (
+    const [text, paths, isPartial, change, expected] of [
+      ["npm ci", none, false, edit, /^$/],
+      ["npm ci", none, false, add, /npm rebuild gen \|\|/],
+      ["npm ci", none, true, edit, /npm rebuild gen \|\|/],
+      ["npm ci", source, false, edit, /npm ci$/],
+      ["npm ci", [], false, edit, /npm rebuild addon gen \|\|/],
+      ["npm ci --ignore-scripts", [], false, add, /^$/],
+      ["A=b pnpm i", none, false, add, /A=b pnpm rebuild -r gen \|\|/],
+      ["bun install", none, false, add, /^$/],
+      ["bun install", source, false, add, /bun install/],
+      ["bun install", [], false, edit, /bun install/],
+    ]
+  ) {
+    const files = { "package.json": {}, "a.js": "1" };
+    const top = checkout(files);
+    function run(tracked, holds) {
+      const place = {
+        ...placeOf(top, Object.keys(tracked)),
+        untracked: () => ["node_modules"],
+        watch: () => () => ({ paths, isPartial }),
+      };
+      const { steps, seal } = prepareInstalls(place, [parseInstall(text)], holds);
+      const scripts = steps.map(({ script }) => script(new Map()));
+      write(top, "node_modules/addon/package.json", "{}");
+      write(top, "node_modules/addon/binding.gyp", "");
+      write(top, "node_modules/gen/package.json", '{"scripts": {"postinstall": "a"}}');
+      steps.forEach(({ finish }) => finish());
+      seal(new Map());
+      return scripts.join();
+    }
+    run(files, false);
+    Object.entries(change).forEach(([path, content]) => write(top, path, content));
+    const row = JSON.stringify([text, paths, isPartial, change]);
+    assert.match(run({ ...files, ...change }, true), expected, row);
+  }
 });
 
 test("Prisma's client is generated where the manager may skip that", () => {

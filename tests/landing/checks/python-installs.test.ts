@@ -5,7 +5,11 @@ import { test } from "node:test";
 import { placeOf } from "../../../src/landing/checks/installs/family.ts";
 import { others } from "../../../src/landing/checks/installs/others.ts";
 import { activationFor } from "../../../src/landing/checks/installs/python-activation.ts";
-import { pythonConditions } from "../../../src/landing/checks/installs/python-inputs.ts";
+import { digestOfFile } from "../../../src/landing/checks/installs/inputs.ts";
+import {
+  pythonConditions,
+  pythonInputs,
+} from "../../../src/landing/checks/installs/python-inputs.ts";
 import { parseInstall } from "../../../src/landing/settings/install.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 
@@ -55,7 +59,8 @@ test("an installation depends on what its lists and manifests name, and on store
     "shared/base": "-c pins.txt\n",
     "shared/pins.txt": "../lib/named-1.tar.gz",
     "lib/setup.py": 'setup(install_requires=read("needs.txt"), license=read("LICENSE.txt"))',
-    "lib/needs.txt": "",
+    "lib/needs.txt": "-r versions.txt",
+    ...{ "lib/versions.txt": "", "api/limits": "", "api/.env": "", "tests/.env": "" },
     "wheels/a-1-py3-none-any.whl": "",
     ...{ "api/other.txt": "", "lib/LICENSE.txt": "", "api/app.py": "" },
     ...{ "lib/named-1.tar.gz": "", "tests/data.tar.gz": "" },
@@ -64,8 +69,10 @@ test("an installation depends on what its lists and manifests name, and on store
   for (const [path, text] of Object.entries(files)) write(root, path, text);
   function conditions() {
     git(root, "add", "-A");
-    const installs = [parseInstall("cd api && pip install -rdev")];
-    return pythonConditions(placeOf(root, Object.keys(files)), installs);
+    const installs = [parseInstall("cd api && PIP_CONSTRAINT=limits pip install -rdev")];
+    const place = placeOf(root, Object.keys(files));
+    const digests = pythonInputs(place, installs).map((path) => digestOfFile(place, path));
+    return pythonConditions(place, installs) + digests;
   }
   const read = Object.keys(files).filter((path) => {
     const before = conditions();
@@ -73,8 +80,9 @@ test("an installation depends on what its lists and manifests name, and on store
     return conditions() !== before;
   });
   assert.deepEqual(read, [
-    ...["api/dev", "shared/base", "shared/pins.txt", "lib/needs.txt"],
-    ...["wheels/a-1-py3-none-any.whl", "lib/named-1.tar.gz"],
+    ...["api/dev", "shared/base", "shared/pins.txt", "lib/setup.py", "lib/needs.txt"],
+    ...["lib/versions.txt", "api/limits", "api/.env"],
+    ...["wheels/a-1-py3-none-any.whl", "lib/LICENSE.txt", "lib/named-1.tar.gz"],
   ]);
 });
 

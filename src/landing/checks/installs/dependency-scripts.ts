@@ -3,7 +3,7 @@
  *
  *     a file that the install has read changes    It installs afresh, so that no output of the old file stays.
  *     a file is added or deleted                  The scripts run again, since looking for a file is no read.
- *     the reads are unknown, or git was used      The scripts run again in every run.
+ *     the reads are unknown or partial            The scripts run again in every run.
  *
  * An addon may compile for minutes, so it is built again only if the reads are unknown.
  */
@@ -34,7 +34,8 @@ export interface ScriptRecord {
   readonly scripted: readonly Scripted[];
   /** The digest of each source that the install has read. Null if that is unknown. */
   readonly sources: Readonly<Record<string, string | null>> | null;
-  readonly usedGit: boolean;
+  /** See `Reads`. */
+  readonly isPartial: boolean;
   /** The tracked paths when the scripts last ran. */
   readonly paths: readonly string[];
 }
@@ -87,7 +88,7 @@ export function recordScripts(
     sources: isKnown
       ? Object.fromEntries(sources.map((path) => [path, digestOfFile(place, path)]))
       : null,
-    usedGit: watched.some((reads) => reads?.usedGit),
+    isPartial: watched.some((reads) => reads?.isPartial),
     paths: place.tracked,
   };
 }
@@ -105,8 +106,11 @@ export function hasSameSources(
 ): boolean {
   const sources = Object.entries(record.sources ?? {});
   if (sources.some(([path, digest]) => digestOfFile(place, path) !== digest)) return false;
+  const allRunAgain = record.scripted.every(({ isAddon }) =>
+    !isAddon && installs.every(canRebuild)
+  );
   // A script that has read some sources may have listed their folder.
-  return sources.length === 0 || record.scripted.length === 0 || hasSamePaths(place, record);
+  return sources.length === 0 || allRunAgain || hasSamePaths(place, record);
 }
 
 /** Why the packages cannot stay. */
@@ -124,14 +128,14 @@ export function dueScripts(
 ): string[] {
   const isKnown = record.sources !== null;
   if (!canRebuild(install) || !runsScripts(install)) return [];
-  if (isKnown && !record.usedGit && hasSamePaths(place, record)) return [];
+  if (isKnown && !record.isPartial && hasSamePaths(place, record)) return [];
   const innermostFirst = installs.toSorted((a, b) => b.folder.length - a.folder.length);
   const due = record.scripted.filter(({ folder, isAddon }) => {
     // A workspace has its packages above the folder of the command.
     const owner = innermostFirst.find((one) => isWithin(byteString(one.folder), folder)) ?? install;
     return owner.folder === install.folder && !(isAddon && isKnown);
   });
-  return [...new Set(due.map(({ name }) => name))];
+  return [...new Set(due.map(({ name }) => name))].sort();
 }
 
 /** The shell text that runs the scripts of these packages, unless the manager's settings forbid that. */

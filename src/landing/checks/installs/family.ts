@@ -19,7 +19,8 @@ export interface Place {
 
 export interface Reads {
   readonly paths: string[];
-  readonly usedGit: boolean;
+  /** Others may have been read through git, or copied unnoticed. */
+  readonly isPartial: boolean;
 }
 
 /** Returns what was read since the watch began, or null if that is unknown. */

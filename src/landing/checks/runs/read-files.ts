@@ -23,6 +23,17 @@ const mark = (file: fs.PathLike): void =>
 const wasRead = (file: fs.PathLike): boolean =>
   fs.lstatSync(file, { throwIfNoEntry: false })?.atimeMs !== LONG_AGO * 1000;
 
+/** Where a copy shares the blocks of its source, as on Btrfs and XFS, making it may count as no read. */
+function recordsCopies({ path }: FilledCheckout): boolean {
+  const [source, copy] = [join(path, ".git"), `${path}.probe`];
+  const isCopied = quietly(() => {
+    mark(source);
+    fs.copyFileSync(source, copy, fs.constants.COPYFILE_FICLONE);
+  });
+  fs.rmSync(copy, { force: true });
+  return isCopied && wasRead(source);
+}
+
 /** Also updates both indexes, because a mark would otherwise look like an edit. */
 function markTracked({ path, gitDir, tree }: FilledCheckout, paths: readonly string[]): void {
   const [files, format] = [openWorkTree(path), formatOf(tree)];
@@ -51,12 +62,13 @@ export function watchFiles(checkout: FilledCheckout, paths: readonly string[]): 
   const hasSubmodule = trackedIn(checkout)
     .some(({ path, mode }) => isGitlinkMode(mode) && files.glance(`${path}/.git`) !== null);
   const isMarked = !hasSubmodule && quietly(() => markTracked(checkout, present));
+  const missesCopies = !recordsCopies(checkout);
   quietly(() => mark(head));
   return () =>
     isMarked
       ? {
         paths: present.filter((path) => wasRead(fsPath(checkout.path, path))),
-        usedGit: wasRead(head),
+        isPartial: missesCopies || wasRead(head),
       }
       : null;
 }

@@ -82,3 +82,32 @@ scenario("a dependency goes when an included list of any name drops it", async (
     registry.close();
   }
 });
+
+scenario("a dependency goes when a module that the build reads drops it", async () => {
+  const registry = await startRegistry(tempDir(), process.env.TEST_UV);
+  try {
+    const settings = {
+      ...{ requires: "0.17", retries: 0 },
+      ...{ install: "uv pip install -e .", verify: "python -c 'import iniconfig'" },
+    };
+    const hook = (needs) =>
+      "from hatchling.metadata.plugin.interface import MetadataHookInterface\n" +
+      "class Hook(MetadataHookInterface):\n" +
+      `    def update(self, metadata): metadata["dependencies"] = ${JSON.stringify(needs)}\n`;
+    const dynamic = 'dynamic = ["dependencies"]\n[tool.hatch.metadata.hooks.custom]\n';
+    const { agent } = await served({
+      ...FILES,
+      "pyproject.toml": pyproject("shop", dynamic),
+      "hatch_build.py": hook(["iniconfig"]),
+      "agentq.json": JSON.stringify(settings),
+    });
+    Object.assign(agent.env, registry.env);
+    await runJson(agent, ["warm", "--checks"]);
+    write(agent.dir, "hatch_build.py", hook([]));
+    const { json, stdout } = await run(agent, ["submit", "--json", "-m", "Drop a dependency"]);
+    assert.equal(json.outcome, "refused");
+    assert.match(stdout, /No module named 'iniconfig'/);
+  } finally {
+    registry.close();
+  }
+});
