@@ -123,8 +123,9 @@ test("a dependency's script runs again unless the install's reads show that it n
       ["npm ci", [], false, edit, /npm rebuild addon gen \|\|/],
       ["npm ci --ignore-scripts", [], false, add, /^$/],
       ["A=b pnpm i", none, false, add, /A=b pnpm rebuild -r gen \|\|/],
-      ["bun install", none, false, add, /^$/],
-      ["bun install", source, false, add, /bun install/],
+      ["bun install", none, false, edit, /^$/],
+      ["deno install", none, false, add, /^$/],
+      ["bun install", none, false, add, /bun install/],
       ["bun install", [], false, edit, /bun install/],
     ]
   ) {

@@ -15,7 +15,7 @@ import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import { type Install, manifestsOf, variablesOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
-import { type Place, read, type Reads } from "./family.ts";
+import { named, type Place, read, type Reads } from "./family.ts";
 import { digestOfFile } from "./inputs.ts";
 import { environmentOf } from "./node.ts";
 import { nodeInputs, programsOf } from "./node-inputs.ts";
@@ -47,8 +47,11 @@ const YARN_DESCRIPTION = /^(readme|licen[cs]e|unlicense|notice|authors)(\.|$)/i;
 /** A rebuild leaves this file in its folder if it fails. */
 const FAILED = ".agentq-rebuild-failed";
 
-const runsScripts = ({ words }: Install): boolean =>
-  !words.some((word) => /^--ignore-scripts(=true)?$/.test(word));
+function runsScripts(place: Place, { manager, words }: Install): boolean {
+  if (manager !== "deno") return !words.some((word) => /^--ignore-scripts(=true)?$/.test(word));
+  return words.some((word) => word.startsWith("--allow-scripts")) ||
+    named(place, /^deno\.jsonc?$/).some((path) => read(place, path).includes("allowScripts"));
+}
 
 /** The lock files of Yarn and pnpm do not record install scripts, so this looks at the packages. */
 function scriptedIn(place: Place, entries: Seal["entries"]): Scripted[] {
@@ -84,7 +87,7 @@ export function recordScripts(
   const isKnown = watched.every((reads) => reads !== null && reads.paths.length > 0);
   const sources = sourcesAmong(place, installs, watched.flatMap((reads) => reads?.paths ?? []));
   return {
-    scripted: installs.some(runsScripts) ? scriptedIn(place, entries) : [],
+    scripted: installs.some((one) => runsScripts(place, one)) ? scriptedIn(place, entries) : [],
     sources: isKnown
       ? Object.fromEntries(sources.map((path) => [path, digestOfFile(place, path)]))
       : null,
@@ -98,6 +101,9 @@ const hasSamePaths = ({ tracked }: Place, { paths }: ScriptRecord): boolean =>
 
 const canRebuild = ({ manager }: Install): boolean => manager !== "bun" && manager !== "deno";
 
+/** Such a machine may have no network, which a script that downloads would need. */
+const isWarmed = ({ files }: Place): boolean => fs.existsSync(`${files.root}.warmed`);
+
 /** Whether the commit has what the install has read. */
 export function hasSameSources(
   place: Place,
@@ -106,11 +112,12 @@ export function hasSameSources(
 ): boolean {
   const sources = Object.entries(record.sources ?? {});
   if (sources.some(([path, digest]) => digestOfFile(place, path) !== digest)) return false;
-  const allRunAgain = record.scripted.every(({ isAddon }) =>
-    !isAddon && installs.every(canRebuild)
+  if (hasSamePaths(place, record)) return true;
+  // Without a rebuild, only an install shows a script the new paths. One that has read sources may have listed them.
+  const isRebuilt = installs.every(canRebuild);
+  return record.scripted.every(({ isAddon }) =>
+    sources.length === 0 && (isAddon || isWarmed(place)) || isRebuilt && !isAddon
   );
-  // A script that has read some sources may have listed their folder.
-  return sources.length === 0 || allRunAgain || hasSamePaths(place, record);
 }
 
 /** Why the packages cannot stay. */
@@ -127,7 +134,7 @@ export function dueScripts(
   record: ScriptRecord,
 ): string[] {
   const isKnown = record.sources !== null;
-  if (!canRebuild(install) || !runsScripts(install)) return [];
+  if (!canRebuild(install) || !runsScripts(place, install)) return [];
   if (isKnown && !record.isPartial && hasSamePaths(place, record)) return [];
   const innermostFirst = installs.toSorted((a, b) => b.folder.length - a.folder.length);
   const due = record.scripted.filter(({ folder, isAddon }) => {
@@ -163,7 +170,7 @@ export function addedPaths({ tracked }: Place, { paths }: ScriptRecord): string[
 
 /**
  * Whether the packages can stay after a rebuild. A script may fail only because it has run before, so a fresh install
- * decides. A warmed machine may have no network for that, or for a script that downloads.
+ * decides.
  * @param reads which of the added paths the rebuild has read
  */
 export function acceptRebuild(
@@ -177,5 +184,5 @@ export function acceptRebuild(
   if (hasFailed) place.files.remove(marker);
   if (record.sources === null) return !hasFailed;
   if (reads === null || sourcesAmong(place, [install], reads.paths).length > 0) return false;
-  return !hasFailed || fs.existsSync(`${place.files.root}.warmed`);
+  return !hasFailed || isWarmed(place);
 }
