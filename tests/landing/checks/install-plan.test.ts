@@ -131,7 +131,7 @@ test("a dependency's script runs again unless the install's reads show that it n
   ) {
     const files = { "package.json": {}, "a.js": "1" };
     const top = checkout(files);
-    function run(tracked, holds) {
+    const run = (tracked, holds) => {
       const place = {
         ...placeOf(top, Object.keys(tracked)),
         untracked: () => ["node_modules"],
@@ -145,7 +145,7 @@ test("a dependency's script runs again unless the install's reads show that it n
       steps.forEach(({ finish }) => finish());
       seal(new Map());
       return scripts.join();
-    }
+    };
     run(files, false);
     Object.entries(change).forEach(([path, content]) => write(top, path, content));
     const row = JSON.stringify([text, paths, isPartial, change]);
