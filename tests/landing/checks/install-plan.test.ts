@@ -92,7 +92,6 @@ test("a package's scripts get a fresh install if node_modules is a cache, or ano
 
 test("the inputs are the settings beside a manifest and what they name, but no sources", () => {
   const inputs = {
-    ".yarnclean": "",
     "web/package.json": {
       ...{ main: "src/a.js", files: ["src/a.js"], scripts: { test: "node src/a.js" } },
       workspaces: ["lib"],
@@ -101,11 +100,11 @@ test("the inputs are the settings beside a manifest and what they name, but no s
     },
     "web/pnpm-workspace.yaml": "patchedDependencies:\n  d@1: fixes/d # not src/a.js",
     "web/.npmrc": "\ufeffpnpmfile=hooks.cjs\r\n",
-    "web/.prettierignore": "src/a.js",
     ...{ "web/fixes/a": "", "web/fixes/b c": "", "web/fixes/d": "", "web/hooks.cjs": "" },
-    ...{ "web/package-lock.json": "", "web/lib/package.yaml": "", "web/lib/.env": "", rc: "" },
+    ...{ "web/package-lock.json": "", "web/lib/package.yaml": "", rc: "" },
   };
-  const files = { ...inputs, "web/src/a.js": "", "web/src/.eslintrc": "", "web/README.md": "" };
+  const dotfiles = { "web/.prettierignore": "src/a.js", "web/src/.eslintrc": "" };
+  const files = { ...inputs, ...dotfiles, "web/src/a.js": "", "web/README.md": "" };
   const place = placeOf(checkout(files), Object.keys(files));
   const install = parseInstall("cd web && npm_config_userconfig=../rc pnpm install");
   assert.deepEqual(inputsOf(install, place), Object.keys(inputs));
@@ -121,6 +120,11 @@ test("a dependency's script runs again unless the install's reads show that it n
       ["npm ci", none, true, edit, /npm rebuild gen \|\|/],
       ["npm ci", source, false, edit, /npm ci$/],
       ["npm ci", [], false, edit, /npm rebuild addon gen \|\|/],
+      ["npm ci", none, false, { ".gitignore": "2" }, /^$/],
+      ["npm ci", [...none, ".gitignore"], false, { ".gitignore": "2" }, /npm ci$/],
+      ["npm ci", none, true, { ".gitignore": "2" }, /npm ci$/],
+      ["npm ci", [], false, { ".gitignore": "2" }, /npm ci$/],
+      ["npm ci", none, false, { ".new": "" }, /npm ci$/],
       ["npm ci --ignore-scripts", [], false, add, /^$/],
       ["A=b pnpm i", none, false, add, /A=b pnpm rebuild -r gen \|\|/],
       ["bun install", none, false, edit, /^$/],
@@ -129,7 +133,7 @@ test("a dependency's script runs again unless the install's reads show that it n
       ["bun install", [], false, edit, /bun install/],
     ]
   ) {
-    const files = { "package.json": {}, "a.js": "1" };
+    const files = { "package.json": {}, "a.js": "1", ".gitignore": "" };
     const top = checkout(files);
     const run = (tracked, holds) => {
       const place = {

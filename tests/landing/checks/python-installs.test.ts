@@ -81,7 +81,7 @@ test("an installation depends on what its lists and manifests name, and on store
   });
   assert.deepEqual(read, [
     ...["api/dev", "shared/base", "shared/pins.txt", "lib/setup.py", "lib/needs.txt"],
-    ...["lib/versions.txt", "api/limits", "api/.env"],
+    ...["lib/versions.txt", "api/limits"],
     ...["wheels/a-1-py3-none-any.whl", "lib/LICENSE.txt", "lib/named-1.tar.gz"],
   ]);
 });

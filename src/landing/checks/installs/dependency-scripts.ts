@@ -18,7 +18,7 @@ import { pathMatcher } from "../../settings/path-patterns.ts";
 import { named, type Place, read, type Reads } from "./family.ts";
 import { digestOfFile } from "./inputs.ts";
 import { environmentOf } from "./node.ts";
-import { nodeInputs, programsOf } from "./node-inputs.ts";
+import { dotfilesOf, nodeInputs, programsOf } from "./node-inputs.ts";
 import { fieldsOf, isWithin } from "./node-packages.ts";
 import type { Seal } from "./seal.ts";
 
@@ -34,6 +34,8 @@ export interface ScriptRecord {
   readonly scripted: readonly Scripted[];
   /** The digest of each source that the install has read. Null if that is unknown. */
   readonly sources: Readonly<Record<string, string | null>> | null;
+  /** The digest of each dotfile that the install has read, or may have. */
+  readonly dotfiles: Readonly<Record<string, string | null>>;
   /** See `Reads`. */
   readonly isPartial: boolean;
   /** The tracked paths when the scripts last ran. */
@@ -68,7 +70,9 @@ function scriptedIn(place: Place, entries: Seal["entries"]): Scripted[] {
 /** Leaves out the files that the receipt and the conditions cover. */
 function sourcesAmong(place: Place, installs: readonly Install[], paths: string[]): string[] {
   const isManifest = pathMatcher(manifestsOf(installs));
-  const covered = new Set([...nodeInputs(place, installs), ...programsOf(place, installs)]);
+  const covered = new Set(
+    [nodeInputs, programsOf, dotfilesOf].flatMap((list) => list(place, installs)),
+  );
   const isYarn = installs.some(({ manager }) => manager === "yarn");
   return paths.filter((path) =>
     !covered.has(path) && !isManifest(path) &&
@@ -85,13 +89,16 @@ export function recordScripts(
 ): ScriptRecord {
   // Every manager reads a manifest, so no read at all means that the file system records none.
   const isKnown = watched.every((reads) => reads !== null && reads.paths.length > 0);
-  const sources = sourcesAmong(place, installs, watched.flatMap((reads) => reads?.paths ?? []));
+  const isPartial = watched.some((reads) => reads?.isPartial);
+  const paths = watched.flatMap((reads) => reads?.paths ?? []);
+  const digestsOf = (files: readonly string[]): Record<string, string | null> =>
+    Object.fromEntries(files.map((path) => [path, digestOfFile(place, path)]));
+  const mayBeRead = (path: string): boolean => !isKnown || isPartial || paths.includes(path);
   return {
     scripted: installs.some((one) => runsScripts(place, one)) ? scriptedIn(place, entries) : [],
-    sources: isKnown
-      ? Object.fromEntries(sources.map((path) => [path, digestOfFile(place, path)]))
-      : null,
-    isPartial: watched.some((reads) => reads?.isPartial),
+    sources: isKnown ? digestsOf(sourcesAmong(place, installs, paths)) : null,
+    dotfiles: digestsOf(dotfilesOf(place, installs).filter(mayBeRead)),
+    isPartial,
     paths: place.tracked,
   };
 }
@@ -111,7 +118,8 @@ export function hasSameSources(
   record: ScriptRecord,
 ): boolean {
   const sources = Object.entries(record.sources ?? {});
-  if (sources.some(([path, digest]) => digestOfFile(place, path) !== digest)) return false;
+  const files = [...sources, ...Object.entries(record.dotfiles)];
+  if (files.some(([path, digest]) => digestOfFile(place, path) !== digest)) return false;
   if (hasSamePaths(place, record)) return true;
   // Without a rebuild, only an install shows a script the new paths. One that has read sources may have listed them.
   const isRebuilt = installs.every(canRebuild);

@@ -10,19 +10,22 @@ import { pathMatcher } from "../../settings/path-patterns.ts";
 import type { Place } from "./family.ts";
 
 /** One manager may read the files of another, as Bun does with npm's lock file. */
-const MANIFESTS = [
-  ".*",
+export const MANIFESTS: readonly string[] = [
   "package.{yaml,json5}",
   ...Object.values<ManagerRow>(MANAGERS)
     .flatMap(({ manifests, locks }) => [...manifests, ...Object.keys(locks)]),
 ];
 
-/** The dotfiles, and the manifests of any manager, in these folders and in those above them. */
-export function settingsIn({ tracked }: Place, folders: readonly string[]): string[] {
+/** The files with one of these names, in these folders and in those above them. */
+export function settingsIn(
+  { tracked }: Place,
+  folders: readonly string[],
+  names: readonly string[],
+): string[] {
   const around = new Set([""]);
   for (let folder of folders) for (; folder !== ""; folder = parentOf(folder)) around.add(folder);
-  const isManifest = pathMatcher(MANIFESTS);
-  return tracked.filter((path) => around.has(parentOf(path)) && isManifest(posix.basename(path)));
+  const hasName = pathMatcher(names);
+  return tracked.filter((path) => around.has(parentOf(path)) && hasName(posix.basename(path)));
 }
 
 /** All that may be a path in a text: each quoted string, and each word without its option, variable or protocol. */

@@ -7,7 +7,7 @@ import { shellWord } from "../../../platform/process/shell-word.ts";
 import { cachesOf, type Install, locksOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { type Family, namesIn, type Place, read } from "./family.ts";
-import { DEPENDENCY_FIELD, nodeInputs, programsOf } from "./node-inputs.ts";
+import { DEPENDENCY_FIELD, dotfilesOf, nodeInputs, programsOf } from "./node-inputs.ts";
 import { fieldsOf, isWithin, type NodePackage, packagesOf } from "./node-packages.ts";
 import { storeVariables, withPrivateStore } from "./shared-stores.ts";
 
@@ -113,12 +113,13 @@ export const node: Family = {
   },
   downloads: (_, installs) => yarnCaches(installs),
   inputs: nodeInputs,
-  // A manager links a member's program only if it exists, and pnpm reads its first line.
   conditions: (place, installs) =>
-    JSON.stringify(
+    JSON.stringify([
+      dotfilesOf(place, installs),
+      // A manager links a member's program only if it exists, and pnpm reads its first line.
       programsOf(place, installs)
         .map((path) => [path, place.files.glance(path)?.mode, /^#!.*/.exec(read(place, path))]),
-    ),
+    ]),
   whyAgain(place, installs, skipped = []) {
     for (const install of installs) {
       if (install.manager === "deno" && hasFlag(install, /^(-e|--entrypoint)$/)) {
@@ -135,7 +136,9 @@ export const node: Family = {
   },
   script(install, place, isKept) {
     const commands = [withPrivateStore(install), ...prismaCommands(install, place)];
-    return `${environmentOf(install, isKept)}; ${storeVariables([install])}${commands.join(" && ")}`;
+    return `${environmentOf(install, isKept)}; ${storeVariables([install])}${
+      commands.join(" && ")
+    }`;
   },
 };
 

@@ -8,7 +8,7 @@ import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { type Install, locksOf } from "../../settings/install.ts";
 import { digestOf } from "../checkouts/traits.ts";
-import { namedByCommands, pathsFrom, settingsIn } from "./inputs.ts";
+import { MANIFESTS, namedByCommands, pathsFrom, settingsIn } from "./inputs.ts";
 import { named, type Place, read } from "./family.ts";
 
 const MANIFEST = /^(pyproject\.toml|setup\.(py|cfg))$/;
@@ -62,8 +62,12 @@ function storedPackages(place: Place, installs: readonly Install[], lists: strin
 
 export function pythonInputs(place: Place, installs: readonly Install[]): string[] {
   const folders = installs.map(({ folder }) => byteString(folder));
-  const settings = settingsIn(place, [...folders, ...named(place, MANIFEST).map(parentOf)]);
-  return [...settings, ...listsReadBy(place, installs)];
+  const packages = named(place, MANIFEST).map(parentOf);
+  // A dotfile matters only to a build, which every run repeats.
+  return [
+    ...settingsIn(place, [...folders, ...packages], MANIFESTS),
+    ...listsReadBy(place, installs),
+  ];
 }
 
 export const pythonConditions = (place: Place, installs: readonly Install[]): string =>
