@@ -65,16 +65,16 @@ function nameOf({ method, url, body }) {
   return body.includes("refs/tags/") ? "tags" : /command=([\w-]+)/.exec(body.toString())[1];
 }
 
-test("a lone landing fetches nothing that its clone wrote, and lists only tags before its check", () =>
+test("a lone landing fetches nothing that its clone wrote, and lists the tags with its first refs", () =>
   withWorld(async ({ ada, server }) => {
     await ada("save A a; agentq submit; save B b; agentq submit");
     server.log.length = 0;
     await ada("save C c; agentq submit --poll 100 --lease-ttl 1000");
     const names = server.log.map(nameOf);
-    assert.deepEqual(names.slice(0, 3).sort(), ["ls-refs", "open push", "open read"]);
-    assert.deepEqual(names.slice(3, 5), ["push", "tags"]);
-    // The first read overlaps the check. It also serves the publication if the check has ended by then.
-    assert.match(names.slice(5).join(), /^(ls-refs,){1,2}push,ls-refs,push$/);
+    assert.deepEqual(names.slice(0, 3).sort(), ["open push", "open read", "tags"]);
+    // A run that is slow to begin lists the tags again. The last read goes out beside the lock's release.
+    const landing = /^(push|push,tags|tags,push),(ls-refs,){0,2}push,(ls-refs,push|push,ls-refs)$/;
+    assert.match(names.slice(3).join(), landing);
   }));
 
 test("a submit with nothing new opens no push", () =>

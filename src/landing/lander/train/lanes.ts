@@ -88,6 +88,7 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
   }
 
   async function load(lane: number, head: Oid, content: Uint8Array | undefined): Promise<void> {
+    if (content !== undefined) queue.chains.diskCache?.put(head, new Uint8Array(content));
     const listed = laneSchema.safeParse(await messageOf(head, content)).data?.runs;
     const runs = (listed ?? []).flatMap((run) => factSchema.safeParse(run).data ?? []);
     known[lane] = { head, runs: runs.filter(({ subject }) => laneOf(subject.last) === lane) };
@@ -121,6 +122,9 @@ export function openLanes(queue: Queue, warn: (text: string) => void): Lanes {
     const pushed = await pushOnce(queue, { updates, commits: made, signal, isDeferrable: true });
     if (pushed.status !== "won") return null;
     known = written;
+    for (const { oid, content } of made) {
+      if (lanes.includes(oid)) queue.chains.diskCache?.put(oid, content);
+    }
     return { ...snapshot, lanes };
   };
 

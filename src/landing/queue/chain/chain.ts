@@ -50,7 +50,7 @@ export interface ChainReader {
     early?: Oid,
     lanes?: readonly Oid[],
   ): Promise<Heads>;
-  /** The content of a lane's head that came with the chains' heads. */
+  /** The content of a lane's head that came with the chains' heads, or is in the disk cache. */
   lane(oid: Oid): Uint8Array | undefined;
   /** The previous entry, or null at the start. A cache miss fetches at least `generations` entries. */
   before<C extends ChainName>(
@@ -202,7 +202,7 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
       await load(oids.map((oid) => ({ chain, oid })), signal, generations);
       return oids.map((oid) => entryAt(chain, oid));
     },
-    lane: (oid) => laneHeads.get(oid),
+    lane: (oid) => laneHeads.get(oid) ?? diskCache?.get(oid),
     async readHeads(heads, signal, early, lanes = []) {
       laneHeads = new Map(lanes.map((oid) => [oid, laneHeads.get(oid)]));
       const given = Object.entries(heads).flatMap(([chain, oid]): Wanted[] =>
