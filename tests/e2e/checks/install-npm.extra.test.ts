@@ -153,12 +153,23 @@ scenario(
   },
 );
 
+scenario("a dependency's script that reads through git runs for each commit", async () => {
+  const script = 'git -C "$INIT_CWD" show HEAD:model >model';
+  const files = { model: "good", "check.sh": "grep good node_modules/dep/model" };
+  const { lands } = await npmProject({ script, files });
+  assert.ok(await lands({}));
+  assert.equal(await lands({ model: "bad" }), false);
+});
+
 scenario("a warmed machine lands although a dependency's script cannot download", async () => {
-  const script = `node -e 'fetch(process.env.npm_config_registry).then(() => process.exit())'`;
-  const { agent, installs, goOffline, lands } = await npmProject({ script });
+  const download = `node -e 'fetch(process.env.npm_config_registry).then(() => process.exit())'`;
+  const { agent, installs, goOffline, lands } = await npmProject({
+    script: `rm -f tool; git -C "$INIT_CWD" config a.b c; ${download} && echo >tool`,
+    files: { "check.sh": "test -e node_modules/dep/tool" },
+  });
   await runJson(agent, ["warm"]);
   goOffline();
-  assert.ok(await lands({}));
+  assert.ok(await lands({ ".editorconfig": "" }));
   assert.equal(installs(), 1);
 });
 

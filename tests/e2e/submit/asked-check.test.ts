@@ -20,6 +20,12 @@ for (const key of ["", "--key job"]) {
   });
 }
 
+story("the hint lands the commit that was named, and no later one", async ({ ada, titles }) => {
+  await ada("save One one; agentq submit --no-wait; save Unfinished two");
+  await ada(await stopOf(ada, "--candidate HEAD~ --verify-cmd 'test -e one'"));
+  assert.deepEqual(titles(), ["One"]);
+});
+
 story("a key that has landed stops only a check that it lacks", async ({ ada, ben, titles }) => {
   await ada("save One one; agentq submit --key job --verify-cmd 'test -e one'");
   await ben("save One one; agentq submit --key job --verify-cmd 'test -e one'");

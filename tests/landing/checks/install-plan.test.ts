@@ -92,6 +92,7 @@ test("a package's scripts get a fresh install if node_modules is a cache, or ano
 
 test("the inputs are the settings beside a manifest and what they name, but no sources", () => {
   const inputs = {
+    ".yarnclean": "",
     "web/package.json": {
       ...{ main: "src/a.js", files: ["src/a.js"], scripts: { test: "node src/a.js" } },
       workspaces: ["lib"],
@@ -103,7 +104,7 @@ test("the inputs are the settings beside a manifest and what they name, but no s
     ...{ "web/fixes/a": "", "web/fixes/b c": "", "web/fixes/d": "", "web/hooks.cjs": "" },
     ...{ "web/package-lock.json": "", "web/lib/package.yaml": "", rc: "" },
   };
-  const dotfiles = { "web/.prettierignore": "src/a.js", "web/src/.eslintrc": "" };
+  const dotfiles = { "web/.prettierignore": "src/a.js", "web/src/.npmrc": "" };
   const files = { ...inputs, ...dotfiles, "web/src/a.js": "", "web/README.md": "" };
   const place = placeOf(checkout(files), Object.keys(files));
   const install = parseInstall("cd web && npm_config_userconfig=../rc pnpm install");
@@ -122,9 +123,8 @@ test("a dependency's script runs again unless the install's reads show that it n
       ["npm ci", [], false, edit, /npm rebuild addon gen \|\|/],
       ["npm ci", none, false, { ".gitignore": "2" }, /^$/],
       ["npm ci", [...none, ".gitignore"], false, { ".gitignore": "2" }, /npm ci$/],
-      ["npm ci", none, true, { ".gitignore": "2" }, /npm ci$/],
-      ["npm ci", [], false, { ".gitignore": "2" }, /npm ci$/],
-      ["npm ci", none, false, { ".new": "" }, /npm ci$/],
+      ["npm ci", none, false, { ".editorconfig": "" }, /npm rebuild gen \|\|/],
+      ["npm ci", none, false, { ".npm-extension.mjs": "" }, /npm ci$/],
       ["npm ci --ignore-scripts", [], false, add, /^$/],
       ["A=b pnpm i", none, false, add, /A=b pnpm rebuild -r gen \|\|/],
       ["bun install", none, false, edit, /^$/],

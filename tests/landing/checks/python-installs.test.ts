@@ -80,9 +80,8 @@ test("an installation depends on what its lists and manifests name, and on store
     return conditions() !== before;
   });
   assert.deepEqual(read, [
-    ...["api/dev", "shared/base", "shared/pins.txt", "lib/setup.py", "lib/needs.txt"],
-    ...["lib/versions.txt", "api/limits"],
-    ...["wheels/a-1-py3-none-any.whl", "lib/LICENSE.txt", "lib/named-1.tar.gz"],
+    ...["api/dev", "shared/base", "shared/pins.txt", "lib/setup.py", "api/limits"],
+    ...["wheels/a-1-py3-none-any.whl", "lib/named-1.tar.gz"],
   ]);
 });
 

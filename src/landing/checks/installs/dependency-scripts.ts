@@ -18,7 +18,7 @@ import { pathMatcher } from "../../settings/path-patterns.ts";
 import { named, type Place, read, type Reads } from "./family.ts";
 import { digestOfFile } from "./inputs.ts";
 import { environmentOf } from "./node.ts";
-import { dotfilesOf, nodeInputs, programsOf } from "./node-inputs.ts";
+import { nodeInputs, programsOf } from "./node-inputs.ts";
 import { fieldsOf, isWithin } from "./node-packages.ts";
 import type { Seal } from "./seal.ts";
 
@@ -34,8 +34,6 @@ export interface ScriptRecord {
   readonly scripted: readonly Scripted[];
   /** The digest of each source that the install has read. Null if that is unknown. */
   readonly sources: Readonly<Record<string, string | null>> | null;
-  /** The digest of each dotfile that the install has read, or may have. */
-  readonly dotfiles: Readonly<Record<string, string | null>>;
   /** See `Reads`. */
   readonly isPartial: boolean;
   /** The tracked paths when the scripts last ran. */
@@ -70,9 +68,7 @@ function scriptedIn(place: Place, entries: Seal["entries"]): Scripted[] {
 /** Leaves out the files that the receipt and the conditions cover. */
 function sourcesAmong(place: Place, installs: readonly Install[], paths: string[]): string[] {
   const isManifest = pathMatcher(manifestsOf(installs));
-  const covered = new Set(
-    [nodeInputs, programsOf, dotfilesOf].flatMap((list) => list(place, installs)),
-  );
+  const covered = new Set([...nodeInputs(place, installs), ...programsOf(place, installs)]);
   const isYarn = installs.some(({ manager }) => manager === "yarn");
   return paths.filter((path) =>
     !covered.has(path) && !isManifest(path) &&
@@ -89,22 +85,22 @@ export function recordScripts(
 ): ScriptRecord {
   // Every manager reads a manifest, so no read at all means that the file system records none.
   const isKnown = watched.every((reads) => reads !== null && reads.paths.length > 0);
-  const isPartial = watched.some((reads) => reads?.isPartial);
-  const paths = watched.flatMap((reads) => reads?.paths ?? []);
-  const digestsOf = (files: readonly string[]): Record<string, string | null> =>
-    Object.fromEntries(files.map((path) => [path, digestOfFile(place, path)]));
-  const mayBeRead = (path: string): boolean => !isKnown || isPartial || paths.includes(path);
+  const sources = sourcesAmong(place, installs, watched.flatMap((reads) => reads?.paths ?? []));
   return {
     scripted: installs.some((one) => runsScripts(place, one)) ? scriptedIn(place, entries) : [],
-    sources: isKnown ? digestsOf(sourcesAmong(place, installs, paths)) : null,
-    dotfiles: digestsOf(dotfilesOf(place, installs).filter(mayBeRead)),
-    isPartial,
+    sources: isKnown
+      ? Object.fromEntries(sources.map((path) => [path, digestOfFile(place, path)]))
+      : null,
+    isPartial: watched.some((reads) => reads?.isPartial),
     paths: place.tracked,
   };
 }
 
 const hasSamePaths = ({ tracked }: Place, { paths }: ScriptRecord): boolean =>
   tracked.length === paths.length && tracked.every((path, i) => path === paths[i]);
+
+const hasReadSources = ({ sources }: ScriptRecord): boolean =>
+  Object.keys(sources ?? {}).length > 0;
 
 const canRebuild = ({ manager }: Install): boolean => manager !== "bun" && manager !== "deno";
 
@@ -118,13 +114,12 @@ export function hasSameSources(
   record: ScriptRecord,
 ): boolean {
   const sources = Object.entries(record.sources ?? {});
-  const files = [...sources, ...Object.entries(record.dotfiles)];
-  if (files.some(([path, digest]) => digestOfFile(place, path) !== digest)) return false;
+  if (sources.some(([path, digest]) => digestOfFile(place, path) !== digest)) return false;
   if (hasSamePaths(place, record)) return true;
   // Without a rebuild, only an install shows a script the new paths. One that has read sources may have listed them.
   const isRebuilt = installs.every(canRebuild);
   return record.scripted.every(({ isAddon }) =>
-    sources.length === 0 && (isAddon || isWarmed(place)) || isRebuilt && !isAddon
+    !hasReadSources(record) && (isAddon || isWarmed(place)) || isRebuilt && !isAddon
   );
 }
 
@@ -143,7 +138,8 @@ export function dueScripts(
 ): string[] {
   const isKnown = record.sources !== null;
   if (!canRebuild(install) || !runsScripts(place, install)) return [];
-  if (isKnown && !record.isPartial && hasSamePaths(place, record)) return [];
+  const isSettled = hasSamePaths(place, record) || isWarmed(place) && !hasReadSources(record);
+  if (isKnown && !record.isPartial && isSettled) return [];
   const innermostFirst = installs.toSorted((a, b) => b.folder.length - a.folder.length);
   const due = record.scripted.filter(({ folder, isAddon }) => {
     // A workspace has its packages above the folder of the command.
@@ -167,7 +163,7 @@ export function rebuildScript(place: Place, install: Install, names: readonly st
       call("npm rebuild")
     }`
     : call(manager === "pnpm" ? "pnpm rebuild -r" : `${manager} rebuild`);
-  return `${environmentOf(install, true)}; ${rebuild} || touch ${FAILED}`;
+  return `${environmentOf(true)}; ${rebuild} || touch ${FAILED}`;
 }
 
 /** The paths that the scripts have not seen yet. */
@@ -180,17 +176,19 @@ export function addedPaths({ tracked }: Place, { paths }: ScriptRecord): string[
  * Whether the packages can stay after a rebuild. A script may fail only because it has run before, so a fresh install
  * decides.
  * @param reads which of the added paths the rebuild has read
+ * @param isIntact whether the rebuild has left the sealed files as they were
  */
 export function acceptRebuild(
   place: Place,
   install: Install,
   record: ScriptRecord,
   reads: Reads | null,
+  isIntact: () => boolean,
 ): boolean {
   const marker = posix.join(byteString(install.folder), FAILED);
   const hasFailed = place.files.glance(marker) !== null;
   if (hasFailed) place.files.remove(marker);
   if (record.sources === null) return !hasFailed;
   if (reads === null || sourcesAmong(place, [install], reads.paths).length > 0) return false;
-  return !hasFailed || isWarmed(place);
+  return !hasFailed || isWarmed(place) && isIntact();
 }

@@ -1,6 +1,9 @@
 /** The tracked files that an install may read, besides the manifests that its receipt covers. */
-import { posix } from "node:path";
+import { join, posix } from "node:path";
 import { attempt } from "../../../errors.ts";
+import { readSparseIndex } from "../../../git/index/index-file.ts";
+import { isGitlinkMode } from "../../../git/objects/tree.ts";
+import { openRepository } from "../../../git/repository/repository.ts";
 import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { hash } from "../../../platform/hash.ts";
@@ -9,23 +12,20 @@ import { type ManagerRow, MANAGERS } from "../../settings/managers.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import type { Place } from "./family.ts";
 
-/** One manager may read the files of another, as Bun does with npm's lock file. */
-export const MANIFESTS: readonly string[] = [
+/** One manager may read the files of another, as Bun does with npm's lock file. Its dotfiles begin with its name. */
+const MANIFESTS = [
+  ".{npm,pnp,yarn,bun,deno}*",
   "package.{yaml,json5}",
   ...Object.values<ManagerRow>(MANAGERS)
     .flatMap(({ manifests, locks }) => [...manifests, ...Object.keys(locks)]),
 ];
 
-/** The files with one of these names, in these folders and in those above them. */
-export function settingsIn(
-  { tracked }: Place,
-  folders: readonly string[],
-  names: readonly string[],
-): string[] {
+/** The manifests and dotfiles of any manager, in these folders and in those above them. */
+export function settingsIn({ tracked }: Place, folders: readonly string[]): string[] {
   const around = new Set([""]);
   for (let folder of folders) for (; folder !== ""; folder = parentOf(folder)) around.add(folder);
-  const hasName = pathMatcher(names);
-  return tracked.filter((path) => around.has(parentOf(path)) && hasName(posix.basename(path)));
+  const isManifest = pathMatcher(MANIFESTS);
+  return tracked.filter((path) => around.has(parentOf(path)) && isManifest(posix.basename(path)));
 }
 
 /** All that may be a path in a text: each quoted string, and each word without its option, variable or protocol. */
@@ -56,3 +56,15 @@ export const digestOfFile = ({ files }: Place, path: string): string | null =>
     const isLink = files.glance(path)?.isSymbolicLink();
     return hash("sha256", isLink ? files.readLink(path) : files.readFile(path));
   }) ?? null;
+
+/** The id of each submodule's commit, and of each other tracked file that `isStored` accepts, after its path. */
+export function storedIds(
+  { tracked, files }: Place,
+  isStored: (path: string) => boolean = () => false,
+): [path: string, oid: string][] {
+  if (!tracked.some((path) => path === ".gitmodules" || isStored(path))) return [];
+  const { gitDir, objects } = openRepository(files.root);
+  return readSparseIndex(join(gitDir, "index"), objects.format).entries
+    .filter(({ path, mode }) => isGitlinkMode(mode) || isStored(path))
+    .map(({ path, oid }) => [path, oid]);
+}

@@ -4,7 +4,7 @@ import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import type { Install } from "../../settings/install.ts";
 import { type Place, read } from "./family.ts";
-import { MANIFESTS, namedByCommands, pathsFrom, settingsIn, wordsIn } from "./inputs.ts";
+import { namedByCommands, pathsFrom, settingsIn, wordsIn } from "./inputs.ts";
 import { fieldsOf, isWithin, packagesOf } from "./node-packages.ts";
 
 /** The fields of a manifest that choose or change packages. The others, such as `main` and `scripts`, name sources. */
@@ -14,7 +14,7 @@ const MANAGER_SETTINGS = /^(\.npmrc|\.yarnrc(\.yml)?|pnpm-workspace\.yaml)$/;
 
 export function nodeInputs(place: Place, installs: readonly Install[]): string[] {
   const packages = packagesOf(place, installs);
-  const settings = settingsIn(place, packages.map(({ folder }) => folder), MANIFESTS);
+  const settings = settingsIn(place, packages.map(({ folder }) => folder));
   const inSettings = settings.filter((path) => MANAGER_SETTINGS.test(posix.basename(path)))
     .flatMap((path) =>
       pathsFrom([parentOf(path)], wordsIn(read(place, path).replace(/(^|\s)#.*/g, "$1")))
@@ -29,10 +29,6 @@ export function nodeInputs(place: Place, installs: readonly Install[]): string[]
   );
   return place.tracked.filter((path) => inputs.has(path));
 }
-
-/** A manager may look for any of these. Their content matters only if the install has read it. */
-export const dotfilesOf = (place: Place, installs: readonly Install[]): string[] =>
-  settingsIn(place, packagesOf(place, installs).map(({ folder }) => folder), [".*"]);
 
 /** The tracked programs of the packages. */
 export const programsOf = (place: Place, installs: readonly Install[]): string[] =>

@@ -7,7 +7,8 @@ import { shellWord } from "../../../platform/process/shell-word.ts";
 import { cachesOf, type Install, locksOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { type Family, namesIn, type Place, read } from "./family.ts";
-import { DEPENDENCY_FIELD, dotfilesOf, nodeInputs, programsOf } from "./node-inputs.ts";
+import { storedIds } from "./inputs.ts";
+import { DEPENDENCY_FIELD, nodeInputs, programsOf } from "./node-inputs.ts";
 import { fieldsOf, isWithin, type NodePackage, packagesOf } from "./node-packages.ts";
 import { storeVariables, withPrivateStore } from "./shared-stores.ts";
 
@@ -25,14 +26,9 @@ const PNPM_COPY = /type: directory|tarball: file:/;
 const ENVIRONMENT = "unset NODE_ENV YARN_PRODUCTION NPM_CONFIG_PRODUCTION npm_config_production " +
   "NPM_CONFIG_OMIT npm_config_omit; export npm_config_audit=false npm_config_fund=false";
 
-/** pnpm would take the output of a dependency's script from its store, whatever the script has read. */
-const PNPM_RUNS_SCRIPTS =
-  " npm_config_side_effects_cache=false pnpm_config_side_effects_cache=false";
-
 /** The shell text that sets the manager's variables. @param isKept whether this machine has fetched the packages */
-export const environmentOf = ({ manager }: Install, isKept: boolean): string =>
-  ENVIRONMENT + (isKept ? " npm_config_prefer_offline=true" : "") +
-  (manager === "pnpm" ? PNPM_RUNS_SCRIPTS : "");
+export const environmentOf = (isKept: boolean): string =>
+  ENVIRONMENT + (isKept ? " npm_config_prefer_offline=true" : "");
 
 const shown = (path: string): string => shownPath(pathText(path));
 const hasFlag = ({ words }: Install, flag: RegExp): boolean => words.some((one) => flag.test(one));
@@ -115,10 +111,11 @@ export const node: Family = {
   inputs: nodeInputs,
   conditions: (place, installs) =>
     JSON.stringify([
-      dotfilesOf(place, installs),
       // A manager links a member's program only if it exists, and pnpm reads its first line.
       programsOf(place, installs)
         .map((path) => [path, place.files.glance(path)?.mode, /^#!.*/.exec(read(place, path))]),
+      // Nothing records which files of a submodule a script reads.
+      storedIds(place),
     ]),
   whyAgain(place, installs, skipped = []) {
     for (const install of installs) {
@@ -136,9 +133,7 @@ export const node: Family = {
   },
   script(install, place, isKept) {
     const commands = [withPrivateStore(install), ...prismaCommands(install, place)];
-    return `${environmentOf(install, isKept)}; ${storeVariables([install])}${
-      commands.join(" && ")
-    }`;
+    return `${environmentOf(isKept)}; ${storeVariables([install])}${commands.join(" && ")}`;
   },
 };
 

@@ -229,7 +229,8 @@ export function prepareInstalls(
     }
     function finish(): boolean {
       const now = reopened();
-      if (!acceptRebuild(now, install, record!, watch?.() ?? null)) return false;
+      const isUnchanged = (): boolean => isIntact(now, seals.npm!, writtenMs);
+      if (!acceptRebuild(now, install, record!, watch?.() ?? null, isUnchanged)) return false;
       const entries = entriesOf(now, family.folders(now, own));
       seals.npm = { ...seals.npm, entries, scripts: { ...record!, paths: place.tracked } };
       return true;

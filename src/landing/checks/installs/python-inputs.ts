@@ -1,14 +1,11 @@
 /** The files that a Python install reads, whatever their names are. The manifests are only the usual ones. */
 import process from "node:process";
-import { join, posix } from "node:path";
-import { readSparseIndex } from "../../../git/index/index-file.ts";
-import { isGitlinkMode } from "../../../git/objects/tree.ts";
-import { openRepository } from "../../../git/repository/repository.ts";
+import { posix } from "node:path";
 import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { type Install, locksOf } from "../../settings/install.ts";
 import { digestOf } from "../checkouts/traits.ts";
-import { MANIFESTS, namedByCommands, pathsFrom, settingsIn } from "./inputs.ts";
+import { namedByCommands, pathsFrom, settingsIn, storedIds } from "./inputs.ts";
 import { named, type Place, read } from "./family.ts";
 
 const MANIFEST = /^(pyproject\.toml|setup\.(py|cfg))$/;
@@ -19,10 +16,9 @@ const SEARCH = /find[-_]links|(^|\s)-f\s|"flat"/i;
 const REFERENCE =
   /(?<=^ *(?:-[rc] *|--(?:requirement|constraint)[ =]+))[^\s=]+|[\w./-]+\.(txt|in|pip)\b/gm;
 
-/** The tracked lists that the commands, the variables and the manifests name, and those that these name in turn. */
-function listsReadBy(place: Place, installs: readonly Install[]): string[] {
+/** The tracked lists that the commands, the variables and these manifests name, and those that they name in turn. */
+function listsReadBy(place: Place, installs: readonly Install[], manifests: string[]): string[] {
   const tracked = new Set(place.tracked);
-  const manifests = named(place, MANIFEST);
   const found = new Set(manifests);
   function add(paths: readonly string[]): void {
     for (const path of paths) if (tracked.has(path) && !ARCHIVE.test(path)) found.add(path);
@@ -43,9 +39,10 @@ function listsReadBy(place: Place, installs: readonly Install[]): string[] {
  * The packages that the commit holds as archives, or may hold in submodules. Test data has the same forms, so all but
  * wheels count only if the install names them, or searches their folder.
  */
-function storedPackages(place: Place, installs: readonly Install[], lists: string[]): string[] {
-  const { tracked, files } = place;
-  if (!tracked.some((path) => path === ".gitmodules" || ARCHIVE.test(path))) return [];
+function storedPackages(place: Place, installs: readonly Install[]): string[] {
+  const stored = storedIds(place, (path) => ARCHIVE.test(path));
+  if (stored.length === 0) return [];
+  const lists = listsReadBy(place, installs, named(place, MANIFEST));
   const commands = installs.map(({ text }) => text).join("\n");
   const sources = [...named(place, MANIFEST), ...named(place, /^uv\.toml$/), ...lists];
   const texts = [...sources, ...installs.flatMap(locksOf)].map((path) => read(place, path));
@@ -54,21 +51,15 @@ function storedPackages(place: Place, installs: readonly Install[], lists: strin
   const isUsed = (path: string): boolean =>
     path.endsWith(".whl") || text.includes(posix.basename(path)) ||
     searches && text.includes(posix.basename(parentOf(path)));
-  const { gitDir, objects } = openRepository(files.root);
-  return readSparseIndex(join(gitDir, "index"), objects.format).entries
-    .filter(({ path, mode }) => (isGitlinkMode(mode) || ARCHIVE.test(path)) && isUsed(path))
-    .map(({ path, oid }) => `${path} ${oid}`);
+  return stored.filter(([path]) => isUsed(path)).map((one) => one.join(" "));
 }
 
 export function pythonInputs(place: Place, installs: readonly Install[]): string[] {
   const folders = installs.map(({ folder }) => byteString(folder));
-  const packages = named(place, MANIFEST).map(parentOf);
-  // A dotfile matters only to a build, which every run repeats.
-  return [
-    ...settingsIn(place, [...folders, ...packages], MANIFESTS),
-    ...listsReadBy(place, installs),
-  ];
+  const settings = settingsIn(place, [...folders, ...named(place, MANIFEST).map(parentOf)]);
+  // What a manifest reads is for the build, which every run repeats. The seal has the requirements that result.
+  return [...settings, ...listsReadBy(place, installs, [])];
 }
 
 export const pythonConditions = (place: Place, installs: readonly Install[]): string =>
-  digestOf(storedPackages(place, installs, listsReadBy(place, installs)));
+  digestOf(storedPackages(place, installs));

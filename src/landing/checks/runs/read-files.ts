@@ -6,13 +6,12 @@ import { statData } from "../../../git/index/file-stat.ts";
 import { readSparseIndex } from "../../../git/index/index-file.ts";
 import { serializeIndex } from "../../../git/index/index-write.ts";
 import { formatOf } from "../../../git/objects/object-format.ts";
-import { isGitlinkMode } from "../../../git/objects/tree.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { fsPath } from "../../../platform/fs/path-bytes.ts";
 import { quietly } from "../../../platform/quietly.ts";
 import { fileOfCheck } from "../checkouts/check-repository.ts";
 import type { Watch } from "../installs/family.ts";
-import { type FilledCheckout, trackedIn } from "./checkout-state.ts";
+import type { FilledCheckout } from "./checkout-state.ts";
 
 /** Seconds since 1970. Linux and macOS record a read if the access time is older than the last change. */
 const LONG_AGO = 1e9;
@@ -57,18 +56,17 @@ function markTracked({ path, gitDir, tree }: FilledCheckout, paths: readonly str
 export function watchFiles(checkout: FilledCheckout, paths: readonly string[]): Watch {
   const files = openWorkTree(checkout.path);
   const present = paths.filter((path) => files.glance(path)?.isDirectory() === false);
-  const head = fileOfCheck(checkout.gitDir, "HEAD");
-  // The files of a submodule are not among the paths.
-  const hasSubmodule = trackedIn(checkout)
-    .some(({ path, mode }) => isGitlinkMode(mode) && files.glance(`${path}/.git`) !== null);
-  const isMarked = !hasSubmodule && quietly(() => markTracked(checkout, present));
+  // Git opens one of these to list or read the project's files, and neither to set a hook's path.
+  const gitFiles = ["index", "objects/info/alternates"]
+    .map((name) => fileOfCheck(checkout.gitDir, name));
+  const isMarked = quietly(() => markTracked(checkout, present));
   const missesCopies = !recordsCopies(checkout);
-  quietly(() => mark(head));
+  quietly(() => gitFiles.forEach(mark));
   return () =>
     isMarked
       ? {
         paths: present.filter((path) => wasRead(fsPath(checkout.path, path))),
-        isPartial: missesCopies || wasRead(head),
+        isPartial: missesCopies || gitFiles.some(wasRead),
       }
       : null;
 }

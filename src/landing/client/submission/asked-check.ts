@@ -9,7 +9,7 @@ import { nameOfTicket } from "../../queue/chain/task-names.ts";
 import type { Context } from "../call/context.ts";
 import { type LandingSession, ticketEntry } from "../call/session.ts";
 
-type Asked = Pick<SubmitRequest, "verifyCmd" | "key">;
+type Asked = Pick<SubmitRequest, "verifyCmd" | "key" | "candidate">;
 
 /** A refusal claims no pass, so it is reported as it is. @throws `check-not-run` */
 export async function assertHasCheck(
@@ -30,12 +30,12 @@ export async function assertHasCheck(
 export function checkNotRun(
   name: string,
   ticket: number,
-  { verifyCmd, key }: Asked,
+  { verifyCmd, key, candidate }: Asked,
   hasLanded: boolean,
 ): AgentqError {
   const command = hasLanded
     ? `${spell("sync")} && sh -c ${shellWord(verifyCmd!)}`
-    : spell("submit", { key, replace: ticket, verifyCmd });
+    : spell("submit", { candidate, key, replace: ticket, verifyCmd });
   const fate = hasLanded ? "has landed" : "is queued, and can land";
   const purpose = hasLanded
     ? "To run the check on the branch"
