@@ -1,44 +1,58 @@
-/** Reads the `After:` lines of a job, as people type them. */
-import { PermanentFailure } from "../queuefs/worker/reason.ts";
+/** Reads the `After:` lines of a job. Ordinary text has such lines too, so most count only as far as they name jobs. */
 
 export interface AfterLine {
   /** With the items of a list below it. */
-  readonly text: string;
+  readonly lines: readonly string[];
   readonly words: readonly string[];
   /**
-   * - `list`: it has a colon, and nothing but ids and separators.
-   * - `prose`: it has a colon, and may be about anything, as in `After: the page loads at once`.
-   * - `sentence`: it has no colon.
+   * - `exact`: it is spelled `After: ID`, and counts whether or not that job exists.
+   * - `label`: it has a colon, and each word that is a known job counts.
+   * - `sentence`: it has no colon, and counts if all its words are known jobs.
    */
-  readonly form: "list" | "prose" | "sentence";
+  readonly form: "exact" | "label" | "sentence";
 }
 
+const EXACT = /^After:\s*([\w.-]+)\s*$/;
 /** The marks of a quote, a heading or a list's item. */
 const PREFIX = /^[\s>#]*(?:(?:[-*+•]|\d+[.)])\s+(?:\[[ x]\]\s+)?)?/i;
 const ITEM = /^\s*(?:[-*+•]|\d+[.)])\s+/;
-const LABEL = /^[*_`]*after[*_`]*(?:\s*([:=：])(?:[*_]+(?=\s|$))?|\s)(.*)$/is;
-const SEPARATOR = /[,;&+]|\sand\s/i;
+const LABEL = /^[*_`]*after[*_`]*(?:\s*([:：])(?:[*_]+(?=\s|$))?|\s)(.*)$/is;
+const FENCE = /^(?:`{3,}(?!.*`)|~{3,})/;
 /** Looking a word up takes a request. */
-const MAX_WORDS = 50;
+const MAX_LOOKUPS = 200;
 
-const labelIn = (line: string): RegExpExecArray | null => LABEL.exec(line.replace(PREFIX, ""));
+export const linesOf = (text: string): string[] => text.split(/\r\n?|\n/);
 
-export const isAfterLine = (line: string): boolean => labelIn(line)?.[1] !== undefined;
+const unmarked = (line: string): string => line.replace(PREFIX, "");
 
 const wordsOf = (text: string): string[] =>
   (text.match(/[\w.-]+/g) ?? []).map((word) => word.replace(/(?<=[^.])\.$/, ""))
-    .filter((word) => word !== ".");
+    .filter((word) => word !== "." && word.toLowerCase() !== "and");
 
-export function afterLines(lines: readonly string[]): AfterLine[] {
-  return lines.flatMap((line, index): AfterLine[] => {
-    const [, colon, rest] = labelIn(line) ?? [];
+/** Replaces each line of a fenced code block with a bare fence, which has no words. */
+function withoutCode(lines: readonly string[]): string[] {
+  let opening: string | undefined;
+  return lines.map((line) => {
+    const fence = FENCE.exec(unmarked(line))?.[0];
+    if (opening === undefined && fence === undefined) return line;
+    if (opening === undefined) opening = fence;
+    else if (fence?.startsWith(opening)) opening = undefined;
+    return "```";
+  });
+}
+
+export function afterLines(text: string): AfterLine[] {
+  const all = linesOf(text);
+  const prose = withoutCode(all);
+  return all.flatMap((line, index): AfterLine[] => {
+    const id = EXACT.exec(line)?.[1];
+    if (id !== undefined) return [{ lines: [line], words: [id], form: "exact" }];
+    const [, colon, rest] = LABEL.exec(unmarked(prose[index]!)) ?? [];
     if (rest === undefined) return [];
-    const items = wordsOf(rest).length === 0 && colon ? itemsBelow(lines.slice(index + 1)) : [];
-    const parts = [rest, ...items].flatMap((part) => part.split(SEPARATOR))
-      .filter((part) => part.trim() !== "");
-    const isList = parts.every((part) => /^[\s`'"“”‘’*#([]*[\w.-]+[\s`'"“”‘’*)\].]*$/.test(part));
-    const form = !colon ? "sentence" : isList && parts.length > 0 ? "list" : "prose";
-    return [{ text: [line, ...items].join(" ").trim(), words: parts.flatMap(wordsOf), form }];
+    const items = wordsOf(rest).length === 0 && colon ? itemsBelow(prose.slice(index + 1)) : [];
+    const words = [rest, ...items.map(unmarked)].flatMap(wordsOf);
+    const form = colon ? "label" : "sentence";
+    return words.length === 0 ? [] : [{ lines: [line, ...items], words, form }];
   });
 }
 
@@ -46,37 +60,45 @@ export function afterLines(lines: readonly string[]): AfterLine[] {
 function itemsBelow(lines: readonly string[]): string[] {
   const rest = lines.slice(Math.max(0, lines.findIndex((line) => line.trim() !== "")));
   const end = rest.findIndex((line) => !ITEM.test(line));
-  return rest.slice(0, end < 0 ? undefined : end || 1).map((line) => line.replace(PREFIX, ""));
+  return rest.slice(0, end < 0 ? undefined : end || 1);
 }
 
-/**
- * Returns the ids of the jobs that must land first. A line that is no plain list counts if each word is a known job.
- * @throws {PermanentFailure} if a line with a colon names a known job among other words
- */
-export async function keysOf(
-  lines: readonly AfterLine[],
+export interface Dependencies {
+  /** The ids of the jobs that must land first. */
+  readonly keys: readonly string[];
+  /** The lines that say nothing else. */
+  readonly lines: readonly string[];
+  /** One for each line with a colon that does not count in full. */
+  readonly warnings: readonly string[];
+}
+
+export async function dependenciesOf(
+  text: string,
   isKnown: (id: string) => Promise<boolean>,
-  warn: (text: string) => void,
-): Promise<string[]> {
-  const keys: string[] = [];
-  for (const { text, words, form } of lines) {
+): Promise<Dependencies> {
+  const keys = new Set<string>();
+  const whole: string[] = [];
+  const warnings: string[] = [];
+  let lookups = 0;
+  for (const { lines, words, form } of afterLines(text)) {
     const known: string[] = [];
-    for (const word of form === "list" ? [] : words.slice(0, MAX_WORDS)) {
-      if (await isKnown(word)) known.push(word);
+    for (const word of words) {
+      if (form === "exact" || lookups++ < MAX_LOOKUPS && await isKnown(word)) known.push(word);
       else if (form === "sentence") break;
     }
-    const quoted = JSON.stringify(text.slice(0, 100));
-    if (form === "list" || known.length === words.length && known.length > 0) keys.push(...words);
-    else if (form === "prose" && known.length === 0) {
-      warn(`the line ${quoted} names no job, so this job does not wait`);
-    } else if (form === "prose") {
-      // A dead letter's reason may be public, so it does not quote the job.
-      throw new PermanentFailure(
-        `an After: line names ${
-          known[0]
-        } among other words. Enqueue the job again with only ids there, as in "After: ${known[0]}"`,
+    if (known.length === words.length) whole.push(...lines);
+    else if (form === "sentence") continue;
+    else {
+      const quoted = JSON.stringify(lines.join(" ").trim().slice(0, 100));
+      warnings.push(
+        known.length === 0
+          ? `the line ${quoted} names no job, so this job does not wait`
+          : `the line ${quoted} has words that are no jobs, so it counts only for ${
+            known.join(", ")
+          }`,
       );
     }
+    known.forEach((key) => keys.add(key));
   }
-  return [...new Set(keys)];
+  return { keys: [...keys], lines: whole, warnings };
 }

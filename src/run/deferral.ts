@@ -1,14 +1,18 @@
 /** Jobs that wait for something else: `After:` lines, and putting such a job back into its queue. */
 import { isAgentqError } from "../errors.ts";
+import { systemClock } from "../platform/clock.ts";
 import type { QueueBackend, UnackedMessage } from "../queuefs/contract.ts";
 import { Deferral, PermanentFailure } from "../queuefs/worker/reason.ts";
-import { type AfterLine, keysOf } from "./after-lines.ts";
+import { type Dependencies, dependenciesOf } from "./after-lines.ts";
 import { hasLanded, isQueued, type Task } from "./decide.ts";
+import type { JobRecord } from "./records.ts";
 import { labelOf, type Run } from "./run.ts";
 
 const MAX_ID = 200;
 const FIRST_DELAY_MS = 1000;
 const MAX_DELAY_MS = 30_000;
+/** A script may enqueue a job this long before those that it comes after. */
+const ENQUEUE_LAG_MS = 2000;
 
 export interface Obstacle {
   /** Completes "the job waits for". */
@@ -22,6 +26,7 @@ export interface Deferrals {
   messages(): Promise<(UnackedMessage & { readonly queue: string })[]>;
   /** Returns the error that puts the job back for a while. `label` is from `labelOf`. */
   defer(label: string, obstacle: Obstacle): Promise<Deferral>;
+  isDeferred(label: string): boolean;
   /** Call it when a job goes on. */
   forget(label: string): void;
   /** Whether only deferred jobs remain, and nothing can release them. */
@@ -58,6 +63,7 @@ export function createDeferrals(backend: QueueBackend, queues: readonly string[]
       const growing = Math.min(FIRST_DELAY_MS * 2 ** count, MAX_DELAY_MS);
       return new Deferral(`it waits for ${what}`, Math.max(growing, backend.pace?.pollMs ?? 0));
     },
+    isDeferred: (label) => deferred.has(label),
     forget: (label) => void deferred.delete(label),
     async isStuck() {
       if (![...deferred.values()].some(({ isStuck }) => isStuck)) return false;
@@ -85,26 +91,45 @@ export async function retryDependants({ backend, queues }: Run, key: string): Pr
   }
 }
 
-/**
- * Returns the first job of the `After:` lines whose task has yet to land, or null.
- * @throws {PermanentFailure} if one cannot land, or if a line cannot be read
- */
-export async function firstObstacle(
+type TaskOf = (key: string) => Promise<Task | null>;
+
+/** Reads a job's `After:` lines. Another job is known if it is queued, is a dead letter or has a task. */
+export async function readDependencies(
   { backend, queues, deferrals }: Run,
-  { id, after }: { readonly id: string; readonly after: readonly AfterLine[] },
-  taskOf: (key: string) => Promise<Task | null>,
-  warn: (text: string) => void,
-): Promise<Obstacle | null> {
-  let ids: Set<string> | undefined;
-  async function isKnown(word: string): Promise<boolean> {
-    ids ??= new Set([
-      ...await deferrals.messages(),
-      ...(await Promise.all(queues.map((queue) => backend.failed.list(queue)))).flat(),
-    ].map((one) => one.id));
-    return word !== id && (ids.has(word) || await taskOf(word.slice(0, MAX_ID)) !== null);
+  job: JobRecord,
+  text: string,
+  taskOf: TaskOf,
+  signal: AbortSignal,
+): Promise<Dependencies> {
+  function read(): Promise<Dependencies> {
+    let ids: Set<string> | undefined;
+    return dependenciesOf(text, async (word) => {
+      ids ??= new Set([
+        ...await deferrals.messages(),
+        ...(await Promise.all(queues.map((queue) => backend.failed.list(queue)))).flat(),
+      ].map((one) => one.id));
+      return word !== job.id && (ids.has(word) || await taskOf(word.slice(0, MAX_ID)) !== null);
+    });
   }
 
-  for (const key of await keysOf(after, isKnown, warn)) {
+  const first = await read();
+  const mayBeNew = !job.hasBegun && !deferrals.isDeferred(labelOf(job));
+  if (first.warnings.length === 0 || !mayBeNew) return first;
+  await systemClock.sleep(ENQUEUE_LAG_MS, signal);
+  return await read();
+}
+
+/**
+ * Returns the first of the jobs `keys` whose task has yet to land, or null.
+ * @throws {PermanentFailure} if one cannot land
+ */
+export async function firstObstacle(
+  { deferrals }: Run,
+  id: string,
+  keys: readonly string[],
+  taskOf: TaskOf,
+): Promise<Obstacle | null> {
+  for (const key of keys) {
     const failure = (why: string): Error => new PermanentFailure(comesAfter(key) + why);
     if (key.length > MAX_ID) {
       throw new PermanentFailure("an After: line has an id that is too long");

@@ -8,7 +8,7 @@ import type { HandlerContext } from "../queuefs/worker/types.ts";
 import { startAgent } from "./agent.ts";
 import { holdsClaim, RENEWAL_MS, renewClaim } from "./claims.ts";
 import { newestTicket } from "./decide.ts";
-import { firstObstacle, retryDependants } from "./deferral.ts";
+import { firstObstacle, readDependencies, retryDependants } from "./deferral.ts";
 import { type Ending, runJob, Stopped } from "./job.ts";
 import { readJob } from "./job-text.ts";
 import { isOwnTask, taskOrNull } from "./ownership.ts";
@@ -86,13 +86,15 @@ export async function deliver(
     const [retriedAt, manualRetries] = [newestTicket(await readTask()), message.manualRetries ?? 0];
     record.update({ retriedAt, manualRetries, repairs: 0, wasReminded: false, ending: null });
   } else if (record.current.ending !== null) record.update({ ending: null });
-  const job = readJob(message.text());
+  const taskOf = (key: string): Promise<TaskStatusDocument | null> => taskOrNull(use, key);
+  const after = await readDependencies(run, record.current, message.text(), taskOf, signal);
+  after.warnings.forEach(warn);
+  const job = readJob(message.text(), after.lines);
   return await runJob({
     ...{ job, place, readTask, runAgent, warn },
     checks: options.checks ?? {},
     maxRepairs: options.repairs ?? 2,
-    firstObstacle: () =>
-      firstObstacle(run, { id, after: job.after }, (key) => taskOrNull(use, key), warn),
+    firstObstacle: () => firstObstacle(run, id, after.keys, taskOf),
     onStep(text) {
       run.deferrals.forget(labelOf(record.current));
       options.onProgress?.({ kind: "step", id, text });

@@ -3,11 +3,10 @@ import { withoutSkipMarkers } from "../landing/integrate/skip-ci.ts";
 import { hash } from "../platform/hash.ts";
 import { PermanentFailure } from "../queuefs/worker/reason.ts";
 import { withoutSecrets } from "../secrets/redactor.ts";
-import { type AfterLine, afterLines, isAfterLine } from "./after-lines.ts";
+import { linesOf } from "./after-lines.ts";
 
 export interface JobText {
   readonly text: string;
-  readonly after: readonly AfterLine[];
   /** The commit's title. */
   readonly title: string;
 }
@@ -31,10 +30,12 @@ export function withoutOrders(text: string): string {
 export const digestOf = (data: Uint8Array | null): string =>
   hash("sha256", new TextDecoder().decode(data ?? undefined).trim()).slice(0, 12);
 
-/** @throws {PermanentFailure} if the text has no title that can be published */
-export function readJob(text: string): JobText {
-  const lines = text.split(/\r\n?|\n/);
-  const first = lines.find((line) => line.trim() !== "" && !isAfterLine(line));
+/**
+ * @param skipped the lines that only name other jobs, and so are no title
+ * @throws {PermanentFailure} if the text has no title that can be published
+ */
+export function readJob(text: string, skipped: readonly string[]): JobText {
+  const first = linesOf(text).find((line) => line.trim() !== "" && !skipped.includes(line));
   if (first === undefined) throw new PermanentFailure("the job has no text");
   if (withoutSecrets(first) !== first) {
     throw new PermanentFailure(
@@ -42,5 +43,5 @@ export function readJob(text: string): JobText {
     );
   }
   const title = first.replace(/\p{Cc}/gu, " ").trim().slice(0, MAX_TITLE).toWellFormed();
-  return { text, after: afterLines(lines), title: withoutOrders(title) };
+  return { text, title: withoutOrders(title) };
 }

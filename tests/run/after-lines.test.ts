@@ -1,14 +1,17 @@
 /** `After:` lines, as people type them. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { keysOf } from "../../src/run/after-lines.ts";
+import { setTimeout } from "node:timers/promises";
+import { openBackend } from "../../src/queuefs/open.ts";
+import { dependenciesOf } from "../../src/run/after-lines.ts";
+import { createDeferrals, readDependencies } from "../../src/run/deferral.ts";
 import { readJob } from "../../src/run/job-text.ts";
 
+const isKnown = (id: string) => Promise.resolve(["db", "api", "v1.2"].includes(id));
+
 async function read(lines: string) {
-  const warnings: string[] = [];
-  const { after } = readJob(`Add the page\n${lines}`);
-  const isKnown = (id: string) => Promise.resolve(["db", "api", "v1.2"].includes(id));
-  return { keys: await keysOf(after, isKnown, (text) => warnings.push(text)), warnings };
+  const { keys, warnings } = await dependenciesOf(`Add the page\n${lines}`, isKnown);
+  return { keys, warnings };
 }
 
 const BOTH = [
@@ -29,6 +32,7 @@ const BOTH = [
   "After:\n- db\n- api\nThen write the docs.",
   "## After:\n\ndb, api",
   "After db and api",
+  "```js\nf()\n```\nafter: db, api",
 ];
 
 for (const lines of BOTH) {
@@ -37,26 +41,52 @@ for (const lines of BOTH) {
   });
 }
 
-test("a plain list counts even if it names an unknown job", async () => {
-  assert.deepEqual((await read("After: v1.2, typo.")).keys, ["v1.2", "typo"]);
+test("the exact form counts even if it names no job, and in a code block", async () => {
+  assert.deepEqual((await read("After: typo\r\n```\nAfter: db\n```")).keys, ["typo", "db"]);
 });
 
-test("a known job among other words is refused", async () => {
-  for (const line of ["After: the api has landed", "After: db or api", "After: db (if needed)"]) {
-    await assert.rejects(read(line), /among other words/);
+test("among other words, the known jobs count, with a warning", async () => {
+  for (const line of ["After: v1.2, typo.", "After: once v1.2 has landed"]) {
+    const { keys, warnings } = await read(line);
+    assert.deepEqual(keys, ["v1.2"]);
+    assert.match(warnings.join(), /counts only for v1\.2$/);
   }
 });
 
-test("prose with a colon gets a warning, and a sentence gets none", async () => {
-  const { keys, warnings } = await read("Before: it is slow\nAfter: it loads at once");
-  assert.deepEqual([keys, warnings.length], [[], 1]);
-  assert.deepEqual(await read("After the api call, log it.\nAfterwards: db"), {
-    keys: [],
-    warnings: [],
-  });
+test("a line with a colon that names no job only gets a warning", async () => {
+  for (const line of ["- After: 200ms", "**After:** Save", "after: cursor,", "After:\nSave"]) {
+    const { keys, warnings } = await read(line);
+    assert.deepEqual([keys, warnings.length], [[], 1], line);
+  }
 });
 
-test("such a line is no title", () => {
-  assert.equal(readJob("- after: db\r\nAdd the page\r\n").title, "Add the page");
-  assert.equal(readJob("After a crash, restart").title, "After a crash, restart");
+test("sentences and code are passed over", async () => {
+  const texts = [
+    "After the api call, log it.\nAfterwards: db",
+    "    after = None",
+    "After:\n```js\napi\n```\ndb",
+    "````\n```\n  after: db,\n````",
+    "~~~yaml\nafter: db",
+  ];
+  for (const text of texts) assert.deepEqual(await read(text), { keys: [], warnings: [] }, text);
+});
+
+test("only a line that names nothing but jobs is no title", async () => {
+  const titleOf = async (text: string) =>
+    readJob(text, (await dependenciesOf(text, isKnown)).lines).title;
+  assert.equal(await titleOf("- after: db\r\nAdd the page\r\n"), "Add the page");
+  assert.equal(await titleOf("After:\n- db\n- api\nAdd the page"), "Add the page");
+  for (const title of ["After a crash, restart", "After: login, go home"]) {
+    assert.equal(await titleOf(`${title}\nPrivate details`), title);
+  }
+});
+
+test("a job that is enqueued a moment later counts too", async () => {
+  const backend = await openBackend("memory:");
+  await backend.create("q");
+  const run = { backend, queues: ["q"], deferrals: createDeferrals(backend, ["q"]) };
+  const reading = readDependencies(run, { queue: "q", id: "page" }, "after: db", async () => null);
+  await setTimeout(100);
+  await backend.enqueue("q", [{ id: "db", data: new Uint8Array(1) }]);
+  assert.deepEqual((await reading).keys, ["db"]);
 });
