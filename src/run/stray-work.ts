@@ -7,6 +7,7 @@ import type { Oid } from "../git/types.ts";
 import { findEdits } from "../git/worktree/edits.ts";
 import { listDrafts } from "../landing/clone/working-copy/switch/drafts.ts";
 import { listWorktrees } from "../landing/reports/worktrees/list.ts";
+import { absorbedBy } from "./absorbed.ts";
 import { inClone } from "./clones.ts";
 import type { Task } from "./decide.ts";
 
@@ -29,7 +30,9 @@ function addsWork(clone: Repository, commit: Oid, others: readonly Oid[]): boole
 /** Describes each stash, draft, branch and linked worktree that has work outside HEAD and outside the task. */
 export function workOutsideHead(clone: Repository, task: Task | null): string[] {
   const kept = [...candidatesOf(task), clone.head().oid ?? []].flat();
-  const isStray = (commit: Oid | null): boolean => commit !== null && addsWork(clone, commit, kept);
+  const absorbed = absorbedBy(clone, kept);
+  const isStray = (commit: Oid | null): boolean =>
+    commit !== null && addsWork(clone, commit, kept) && !absorbed.hasCommit(commit);
   const worktrees = listWorktrees(clone).filter(({ name, path }) =>
     name !== null && fs.existsSync(`${path}/.git`) &&
     inClone(
@@ -38,8 +41,12 @@ export function workOutsideHead(clone: Repository, task: Task | null): string[] 
     )
   );
   const branches = clone.refs.list("refs/heads/").filter(({ oid }) => isStray(oid));
+  const stashes = new Set([
+    clone.refs.get("refs/stash") ?? [],
+    readReflog(clone, "refs/stash").map((entry) => entry.new),
+  ].flat());
   return [
-    ...clone.refs.get("refs/stash") === null ? [] : ["the stash"],
+    ...[...stashes].every(absorbed.hasStash) ? [] : ["the stash"],
     ...listDrafts(clone).map(({ name }) => `the draft ${name}`),
     ...branches.map(({ name }) => `the branch ${name.slice("refs/heads/".length)}`),
     ...worktrees.map(({ path }) => `the worktree ${path}`),
