@@ -74,7 +74,7 @@ async function cutOffWorker(options = {}) {
   const { backend, put } = await open("sqlite");
   await put("a");
   const job = gatedJob();
-  const link = { fault: null };
+  const link = { fault: null, events: [] };
   const renew = (...args) =>
     link.fault ? Promise.reject(new AgentqError(link.fault, "no")) : backend.renew(...args);
   const handler = commandHandler("q", job.argv, { cwd: job.cwd, ...options });
@@ -82,7 +82,7 @@ async function cutOffWorker(options = {}) {
     leaseMs: 1000,
     untilEmpty: true,
     maxAttempts: 1,
-    onEvent() {},
+    onEvent: ({ type }) => link.events.push(type),
   });
   await job.begun();
   link.fault = "backend-unreachable";
@@ -97,6 +97,30 @@ test("a job goes on after a renewal, and its time limit has waited too", async (
   link.fault = null;
   await worker.done;
   assert.deepEqual([worker.metrics.processed, job.pids().length], [1, 1]);
+  assert.deepEqual(link.events.filter((type) => type === "frozen"), ["frozen"]);
+});
+
+test("a lease grows to outlast the calls of a slow backend, so its job is not frozen", async () => {
+  const { backend, put } = await open("sqlite");
+  await put("a");
+  const job = gatedJob();
+  const slowly = (call) => (...args) => setTimeout(1000).then(() => call(...args));
+  const lengths = [];
+  const slow = {
+    ...backend,
+    pace: { leaseMs: 1000, pollMs: 100 },
+    settleAndDequeue: slowly(backend.settleAndDequeue),
+    renew: slowly((...args) => {
+      if (lengths.push(args[2]) === 4) job.finish();
+      return backend.renew(...args);
+    }),
+  };
+  const events = [];
+  const handler = commandHandler("q", job.argv, { cwd: job.cwd });
+  const onEvent = ({ type }) => events.push(type);
+  await startWorker(slow, "q", handler, { untilEmpty: true, onEvent }).done;
+  assert.deepEqual(events, ["started", "acked"]);
+  assert.ok(lengths.every((ms) => ms > 3000), String(lengths));
 });
 
 test("a frozen job whose message has gone takes no further step", async () => {

@@ -18,6 +18,8 @@ export interface Permit {
   /** A command is frozen within a third of this time after its permit has ended. */
   readonly lengthMs: number;
   isValid(): boolean;
+  /** Called from time to time while a command is frozen because this has ended. */
+  onFrozen?(): void;
 }
 
 /** `$1` is the time between ticks. After the name, a stat file has state, parent, group and session. */
@@ -93,9 +95,11 @@ function createGuard(lengthMs: number): Guard {
 
   function report(session: number, permit: Permit, onSent = () => {}): void {
     if (child === undefined) quietly(start);
-    const line = `${permit.isValid() ? "run" : "stop"} ${session}\n`;
+    const isValid = permit.isValid();
+    const line = `${isValid ? "run" : "stop"} ${session}\n`;
     if (child?.stdin && child.pid) child.stdin.write(line, () => onSent());
     else onSent();
+    if (!isValid) permit.onFrozen?.();
   }
 
   function reportAll(): void {

@@ -1,6 +1,6 @@
 /** Renews the leases of a worker's messages, and aborts the jobs whose messages are no longer its own. */
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import { isWithin, systemClock } from "../clock.ts";
+import { isWithin, type LeaseTime, systemClock } from "../clock.ts";
 import type { Delivery, QueueBackend } from "../contract.ts";
 import { type Held, receiptOf } from "./handle.ts";
 import type { ServedQueue } from "./step.ts";
@@ -10,13 +10,26 @@ export function wasCancelled({ reason }: AbortSignal): boolean {
   return isAgentqError(reason, "stale-delivery") && reason.details?.cancelled === true;
 }
 
+/** A lease must outlast the request that got it, a pause, and the next request, which may wait behind another. */
+const REQUESTS_PER_LEASE = 4;
+/** An answer that takes much longer shows an outage, which must not keep a dead worker's job from the others. */
+const MAX_GROWN_MS = 30_000;
+
+/** Lengthens a lease that is too short for a backend with slow calls. The latest one began at `askedAt`. */
+export function neededLeaseMs(backend: QueueBackend, leaseMs: number, askedAt: LeaseTime): number {
+  if (!backend.pace) return leaseMs;
+  const tookMs = Math.ceil(systemClock().boot - askedAt.boot);
+  return Math.max(leaseMs, Math.min(REQUESTS_PER_LEASE * tookMs, MAX_GROWN_MS));
+}
+
 /** Renews some of the leases that `served` holds, in one call. */
 export async function renewLeases(
   backend: QueueBackend,
   { name, jobs, endings }: ServedQueue,
   all: readonly Held[],
-  leaseMs: number,
 ): Promise<void> {
+  const leaseMs = all.reduce((longest, { wantedMs }) => Math.max(longest, wantedMs), 0);
+  for (const one of all) one.wantedMs = leaseMs;
   const askedAt = systemClock();
   const receipts = all.map(({ delivery }) => receiptOf(delivery));
   const outcomes = await backend.renew(name, receipts, leaseMs).catch((error) => {
@@ -27,12 +40,16 @@ export async function renewLeases(
   });
   const lost = all.filter((one, i) => {
     const { lease } = one.delivery;
-    if (outcomes[i] !== "stale") one.grantedAt = askedAt;
+    if (outcomes[i] !== "stale") {
+      one.grantedAt = askedAt;
+      one.grantedMs = leaseMs;
+      one.wantedMs = neededLeaseMs(backend, one.wantedMs, askedAt);
+    }
     // The lease is not lost if this worker has settled the delivery in the meantime.
     return outcomes[i] === "stale" && jobs.held.get(lease) === one && !endings.isWaiting(lease);
   });
   // After a lease has run out, another worker may have finished the message, which looks the same as a cancel.
-  const early = lost.filter(({ grantedAt }) => isWithin(leaseMs, grantedAt));
+  const early = lost.filter(({ grantedAt, grantedMs }) => isWithin(grantedMs, grantedAt));
   const removed = await findRemoved(backend, name, early.map(({ delivery }) => delivery));
   for (const one of lost) {
     const { id } = one.delivery;
