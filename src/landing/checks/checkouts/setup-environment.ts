@@ -25,6 +25,8 @@ export interface SetupPlace {
   /** See `addressOf`. */
   readonly address: string;
   readonly branch: string | undefined;
+  /** The owner shares its checkouts even without a setup. */
+  readonly alwaysShares?: boolean;
 }
 
 /** Variables that choose the tools or where they install, such as PATH, GEM_HOME, VIRTUAL_ENV and CONDA_PREFIX. */
@@ -35,13 +37,13 @@ const CLONE_VARIABLE = /AGENTQ_REPO|WEAVE_LAND_REPO/;
 
 export const ADDRESS_TRAIT = "the origin's address";
 
-/** @returns null if the checks have no setup, so that nothing ties the caches to the commit's dependencies */
+/** @returns null if the checkouts are not to be shared, as is usual without a setup */
 export function setupEnvironment(
   checks: readonly Check[],
-  { owner, directory, address, branch }: SetupPlace,
+  { owner, directory, address, branch, alwaysShares }: SetupPlace,
   env: NodeJS.ProcessEnv,
 ): SetupEnvironment | null {
-  if (checks[0]?.setup === undefined) return null;
+  if (checks[0]?.setup === undefined && !alwaysShares) return null;
   const namesClone = checks.some(({ command, rerun = "", setup }) =>
     [command, rerun, setup?.command ?? ""].some((one) => CLONE_VARIABLE.test(one))
   );
