@@ -9,6 +9,7 @@ import {
 import type { ClientOptions } from "../landing/client/call/options.ts";
 import { openOutbox } from "../landing/clone/outbox/submissions.ts";
 import { realPath } from "../landing/checks/checkouts/checkouts.ts";
+import { markShortLived } from "../landing/checks/checkouts/shared-pool.ts";
 import { systemClock } from "../platform/clock.ts";
 import { writingTo } from "../platform/fs/durable.ts";
 import { makeClone, newClonePath, removeClone } from "./clones.ts";
@@ -92,6 +93,7 @@ export function openWorkplace(
       lock = lockClone(clone);
       try {
         await makeClone(run, clone, token, options);
+        markShortLived({ commonDir: join(clone, ".git") });
         record.update({ clone });
       } catch (error) {
         removeClone(clone);
