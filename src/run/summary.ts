@@ -78,6 +78,10 @@ export async function summarize(run: Run): Promise<RunDocument> {
     const { ending } = record;
     if (ending === null || waiting.some(isOf(record))) return false;
     const isOfThisRun = ending.at >= beganAt && seen.has(labelOf(record));
+    // A job that was taken out of its queue before this run began is none of its jobs, even if its id is.
+    if (ending.fate.outcome === "removed") {
+      return isOfThisRun && isOf(record)(seen.get(labelOf(record))!);
+    }
     return isOfThisRun || !ending.isReported && !isGood(ending.fate);
   }).sort((a, b) => a.ending!.at - b.ending!.at);
   for (const record of due) {
@@ -109,7 +113,11 @@ export async function summarize(run: Run): Promise<RunDocument> {
     const { ending, clone } = record;
     if (ending === null || waiting.some(isOf(record))) continue;
     const isDone = isGood(ending.fate) && clone === null;
-    if (!isDone && !due.includes(record)) continue;
+    if (!isDone && !due.includes(record)) {
+      if (ending.fate.outcome !== "removed" || ending.isReported) continue;
+      const text = `it was removed from its queue${clone ? `. Its clone is ${clone}` : ""}`;
+      options.onProgress?.({ kind: "warn", id: record.id, text });
+    }
     const reported = { ...record, ending: { ...ending, isReported: true } };
     quietly(() => run.records.replace(record, isDone ? null : reported));
   }

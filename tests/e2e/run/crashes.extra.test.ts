@@ -210,7 +210,9 @@ scenario("killed with a queued task, and cancelled before the next run", async (
   const world = await night(`${EDIT}; agentq submit -m Own --no-wait; ${gate.shell}`);
   await killAt(gate, world);
   await runJson(world.ada, ["queue", "cancel", "night", "a", "--running"]);
-  assert.equal((await world.run(1)).a.outcome, "removed");
+  const { status, stderr } = await world.startRun().done;
+  assert.equal(status, 0, stderr);
+  assert.match(stderr, /a: it was removed from its queue\. Its clone is /);
   await run(world.ada, ["land"]);
   assert.throws(() => world.show("work"));
 });

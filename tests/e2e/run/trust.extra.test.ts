@@ -131,6 +131,29 @@ scenario("a cancelled job lands nothing, before or after its submit", async () =
   assert.deepEqual(world.files(), ["agentq.json", "list"]);
 });
 
+scenario("a job that is cancelled and replaced between two runs fails neither", async () => {
+  const gate = makeGate();
+  const world = await night(`touch work; once first && { ${gate.shell}; }; true`);
+  await world.enqueue("a");
+  const worker = world.startRun("--grace", "0");
+  await gate.reached();
+  worker.kill("SIGTERM");
+  await worker.done;
+  await runJson(world.ada, ["queue", "cancel", "night", "a"]);
+  await world.enqueue("a");
+  assert.equal((await world.run()).a.outcome, "landed");
+});
+
+scenario("the checks of all jobs share their caches, and see nothing of an agent's", async () => {
+  const world = await night("touch $id; echo /out >> .git/info/exclude; mkdir out; touch out/own", {
+    check: "test ! -e out/own || exit; mkdir out && echo cold >> $MARKS/builds; touch out/built",
+    settings: { cache: ["out"] },
+  });
+  for (const id of ["a", "b"]) await world.enqueue(id);
+  await world.run();
+  assert.equal(fs.readFileSync(join(world.marks, "builds"), "utf8"), "cold\n");
+});
+
 scenario("a closed origin uses no attempt and ends the run, and the work lands later", async () => {
   const world = await night("touch work");
   setHook(world.origin, "pre-receive", `test -e ${world.marks}/open`);
