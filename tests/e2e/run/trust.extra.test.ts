@@ -152,6 +152,8 @@ scenario("the checks of all jobs share their caches, and see nothing of an agent
   for (const id of ["a", "b"]) await world.enqueue(id);
   await world.run();
   assert.equal(fs.readFileSync(join(world.marks, "builds"), "utf8"), "cold\n");
+  const left = fs.readdirSync(join(world.ada.state, "runs/queues"), { recursive: true });
+  assert.ok(left.filter((path) => path.endsWith(".beat")).length <= 1, String(left));
 });
 
 scenario("a closed origin uses no attempt and ends the run, and the work lands later", async () => {
