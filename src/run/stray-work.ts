@@ -5,9 +5,9 @@ import { readReflog } from "../git/refs/reflog.ts";
 import type { Repository } from "../git/repository/repository.ts";
 import type { Oid } from "../git/types.ts";
 import { findEdits } from "../git/worktree/edits.ts";
+import { absorbedBy } from "../landing/clone/working-copy/absorbed.ts";
 import { listDrafts } from "../landing/clone/working-copy/switch/drafts.ts";
 import { listWorktrees } from "../landing/reports/worktrees/list.ts";
-import { absorbedBy } from "./absorbed.ts";
 import { inClone } from "./clones.ts";
 import type { Task } from "./decide.ts";
 

@@ -1,19 +1,19 @@
 /** Tells whether a clone's work already has the changes of another commit or of a stash. It writes nothing. */
 import { join } from "node:path";
-import { attempt } from "../errors.ts";
-import { commitsBetween } from "../git/history/history.ts";
-import { readIndex } from "../git/index/index-file.ts";
-import { expandTree } from "../git/index/tree-leaves.ts";
-import { writeTree } from "../git/index/write-tree.ts";
-import type { Repository } from "../git/repository/repository.ts";
-import type { Oid } from "../git/types.ts";
-import { stageWorkTree } from "../git/worktree/stage.ts";
-import { headTree } from "../git/worktree/status.ts";
-import { rewrittenCommits } from "../landing/integrate/provenance/reflog.ts";
-import { commitGraph } from "../merge/graph.ts";
-import { mergeCommits } from "../merge/merge-commits.ts";
-import { mergeTrees, type TreeMerge } from "../merge/merge-trees.ts";
-import { overlay } from "../merge/overlay.ts";
+import { attempt } from "../../../errors.ts";
+import { commitsBetween } from "../../../git/history/history.ts";
+import { readIndex } from "../../../git/index/index-file.ts";
+import { expandTree } from "../../../git/index/tree-leaves.ts";
+import { writeTree } from "../../../git/index/write-tree.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { stageWorkTree } from "../../../git/worktree/stage.ts";
+import { headTree } from "../../../git/worktree/status.ts";
+import { rewrittenCommits } from "../../integrate/provenance/reflog.ts";
+import { commitGraph } from "../../../merge/graph.ts";
+import { mergeCommits } from "../../../merge/merge-commits.ts";
+import { mergeTrees, type TreeMerge } from "../../../merge/merge-trees.ts";
+import { overlay } from "../../../merge/overlay.ts";
 
 /** Each costs a merge. */
 const MAX_COMMITS = 50;
@@ -59,7 +59,7 @@ export function absorbedBy(clone: Repository, tips: readonly Oid[]): Absorbed {
     const hasChanges = (from: Oid, to: Oid): boolean =>
       changesNothing(stash, (state) => mergeTrees(db, from, graph.tree(state), graph.tree(to)));
     return hasChanges(graph.tree(base!), stash) &&
-      (untracked === undefined || hasChanges(db.format.emptyTree, untracked));
+      (untracked === undefined || hasChanges(clone.objects.format.emptyTree, untracked));
   }
 
   return {
