@@ -115,7 +115,8 @@ export async function summarize(run: Run): Promise<RunDocument> {
     const isDone = isGood(ending.fate) && clone === null;
     if (!isDone && !due.includes(record)) {
       if (ending.fate.outcome !== "removed" || ending.isReported) continue;
-      const text = `it was removed from its queue${clone ? `. Its clone is ${clone}` : ""}`;
+      const kept = clone === null ? "" : `. Its clone is ${clone}`;
+      const text = `job ${record.id} was removed from ${record.queue}${kept}`;
       options.onProgress?.({ kind: "warn", id: record.id, text });
     }
     const reported = { ...record, ending: { ...ending, isReported: true } };

@@ -212,7 +212,7 @@ scenario("killed with a queued task, and cancelled before the next run", async (
   await runJson(world.ada, ["queue", "cancel", "night", "a", "--running"]);
   const { status, stderr } = await world.startRun().done;
   assert.equal(status, 0, stderr);
-  assert.match(stderr, /a: it was removed from its queue\. Its clone is /);
+  assert.match(stderr, /job a was removed from night\. Its clone is /);
   await run(world.ada, ["land"]);
   assert.throws(() => world.show("work"));
 });

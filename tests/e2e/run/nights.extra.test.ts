@@ -58,7 +58,7 @@ async function play(seed: number, story: string[]): Promise<void> {
   const hosts = [world.ada, makeAgent(world.origin, { env })];
   const backend = await openBackend(address);
   const jobs: Job[] = [];
-  /** The ids that a summary has named as not landed, or that a person has cancelled. */
+  /** The ids that a run has named as not landed, or that a person has cancelled. */
   const known = new Set<string>();
   const habits = Object.keys(HABITS) as Habit[];
   const firstHabit = Math.floor(random() * habits.length);
@@ -86,6 +86,7 @@ async function play(seed: number, story: string[]): Promise<void> {
     for (const { id, outcome } of stdout ? JSON.parse(stdout).jobs ?? [] : []) {
       if (!/^(landed|unfinished)/.test(outcome)) known.add(id);
     }
+    for (const [, id] of stderr.matchAll(/job (\S+) was removed from/g)) known.add(id);
     if (status === 0) assert.deepEqual(waiting.filter((job) => !hasLanded(job)), []);
   }
 
