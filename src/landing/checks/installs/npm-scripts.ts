@@ -69,7 +69,7 @@ export function splitOf(place: Place, installs: readonly Install[]): Split | nul
       script: (one, now, isKept) => node.script({ ...one, command }, now, isKept),
     },
     scripts: (isKept) =>
-      `${environmentOf(install, isKept)}; ` +
+      `${environmentOf(isKept)}; ` +
       `test ${setting("ignore-scripts")} != true || exit 0; ${findShell}; ${runs.join(" && ")}`,
   };
 }
