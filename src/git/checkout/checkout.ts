@@ -61,6 +61,8 @@ export interface CheckoutOptions {
   withLazyFetch?: (work: () => void) => Promise<void>;
   /** Called before a checkout that takes a while, with the number of files that are left to write. */
   onManyFiles?: ((count: number) => void) | undefined;
+  /** Starts no second thread. A large checkout then takes longer, and needs less CPU time. */
+  oneThread?: boolean | undefined;
   /** Aborting stops between two files; the next checkout goes on from there. */
   signal?: AbortSignal;
 }
@@ -181,7 +183,7 @@ export async function checkoutTree(
     );
     beginWriting(repository.gitDir);
     if (plan.writes.length >= ENOUGH_TO_SHARE) options.onManyFiles?.(plan.writes.length);
-    await writePlainFiles(repository, root, files, plan, leaves, settings, attributes, pause);
+    await writePlainFiles(repository, context, plan, leaves, pause, options);
     for (const at of plan.writes) {
       if (plan.entries[at] !== null) continue;
       const leaf = leaves[at]!;
@@ -213,13 +215,15 @@ export async function checkoutTree(
 /** In a large checkout, writes the files that need no conversion, with two threads if possible. The caller writes the rest. */
 async function writePlainFiles(
   { objects }: Repository,
-  root: string,
-  files: WorkTree,
+  { files, settings, attributes }: {
+    readonly files: WorkTree;
+    readonly settings: WorkTreeSettings;
+    readonly attributes: AttributeLookup;
+  },
   plan: CheckoutPlan,
   leaves: readonly TreeLeaf[],
-  settings: WorkTreeSettings,
-  attributes: AttributeLookup,
   pause: () => Promise<void> | undefined,
+  { oneThread }: CheckoutOptions,
 ): Promise<void> {
   if (plan.writes.length < ENOUGH_TO_SHARE) return;
   const plain = plan.writes.filter((at) => isPlain(leaves[at]!, settings, attributes));
@@ -228,8 +232,8 @@ async function writePlainFiles(
   for (const at of plain) offsets[at] = objects.offsetOf?.(leaves[at]!.oid) ?? 0;
   plain.sort((a, b) => offsets[a]! - offsets[b]!);
   const list = plain.map((at) => leaves[at]!);
-  collectGarbage();
-  const helper = startHelper(root, objects.directories(), list);
+  if (!oneThread) collectGarbage();
+  const helper = oneThread ? null : startHelper(files.root, objects.directories(), list);
   const source = openForOnePass(objects.directories(), objects.format);
   const everything = [[0, list.length] as const];
   const take = helper?.take ?? (() => everything.pop() ?? null);

@@ -37,6 +37,8 @@ export interface CloneOptions {
   readonly namespace?: string | undefined;
   /** Fetch only the last so many commits of that one branch. */
   readonly depth?: number | undefined;
+  /** Saves CPU time in a large checkout, which then takes longer. */
+  readonly oneThread?: boolean | undefined;
   readonly signal?: AbortSignal | undefined;
   readonly onProgress?: ((text: string) => void) | undefined;
 }
@@ -260,7 +262,7 @@ function mebibytesIn(directory: string): number {
 async function checkOut(
   repository: Repository,
   commit: Oid,
-  { signal, onProgress }: CloneOptions,
+  { signal, onProgress, oneThread }: CloneOptions,
 ): Promise<string[]> {
   onProgress?.("checking out files");
   const { tree } = parseCommit(repository.objects.read(commit).data, commit);
@@ -271,7 +273,10 @@ async function checkOut(
     );
   }
   const { checkoutTree } = await import("../../../git/checkout/checkout.ts");
-  const { unfiltered, submodules } = await checkoutTree(repository, tree, signal ? { signal } : {});
+  const { unfiltered, submodules } = await checkoutTree(repository, tree, {
+    oneThread,
+    ...(signal && { signal }),
+  });
   return [
     ...unfiltered.length === 0
       ? []
