@@ -1,6 +1,7 @@
 /** Runs the agent once in a job's clone. */
 import fs from "node:fs";
 import { join } from "node:path";
+import { environmentWith } from "../git/repository/borrowed-login.ts";
 import { absolutePath } from "../platform/fs/directory.ts";
 import { writingTo } from "../platform/fs/durable.ts";
 import { commandHandler } from "../queuefs/command-handler.ts";
@@ -8,7 +9,6 @@ import type { Job } from "../queuefs/contract.ts";
 import type { HandlerContext } from "../queuefs/worker/types.ts";
 import { endProcesses, MARK } from "./processes.ts";
 import type { Run } from "./run.ts";
-import { environmentWith } from "./source.ts";
 
 /** A log may quote the whole job, and its folder is often in the caller's clone. */
 function ignoreLogs(directory: string): void {

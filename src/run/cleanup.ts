@@ -1,12 +1,11 @@
 /** Closes the records of jobs that have left their queue unseen, and removes the clones that nobody needs. */
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
-import { namesIn } from "../git/files.ts";
 import { isUnowned } from "../git/worktree/worktree-lock.ts";
 import { REASONS } from "../landing/queue/chain/reasons.ts";
 import { quietly } from "../platform/quietly.ts";
 import { failureReason } from "../queuefs/worker/reason.ts";
-import { clonesOf, inClone, removeClone } from "./clones.ts";
+import { folderOf, inClone, listClones, removeClone } from "./clones.ts";
 import { digestOf } from "./job-text.ts";
 import { taskOrNull } from "./ownership.ts";
 import { endProcesses } from "./processes.ts";
@@ -21,7 +20,8 @@ const KEPT_MS = 7 * 24 * 3600_000;
 /** A broken agent fails every job, so of the jobs that have used all attempts only the last few keep their clones. */
 const MAX_EXHAUSTED = 3;
 
-const isFree = (clone: string): boolean => isUnowned(dirname(clone), basename(clone));
+const isFree = (clone: string): boolean =>
+  isUnowned(dirname(folderOf(clone)), basename(folderOf(clone)));
 
 /** Such a job has ended on another host, or was cancelled while no worker held it. */
 export async function closeVanished(run: Run): Promise<void> {
@@ -89,8 +89,7 @@ export function cleanUp({ records, source }: Run): void {
   const isOrphan = (clone: string): boolean =>
     records.list().every((record) => record !== null && record.clone !== clone);
   const named = new Set(records.list().map((record) => record?.clone));
-  for (const name of namesIn(clonesOf(source)).filter((name) => !name.includes("."))) {
-    const clone = join(clonesOf(source), name);
+  for (const clone of listClones(source)) {
     if (!named.has(clone)) remove(clone, () => isOrphan(clone));
   }
 }

@@ -2,12 +2,14 @@
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Flags } from "../advice/command.ts";
-import { readIfPresent } from "../git/files.ts";
+import { namesIn, readIfPresent } from "../git/files.ts";
+import { setSymbolicRef, updateRef } from "../git/refs/ref-update.ts";
+import { LENDER_FILE } from "../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../git/repository/repository.ts";
 import { openWorkTree } from "../git/worktree/work-tree.ts";
 import { copyLocalFiles, findLocalFiles } from "../landing/checks/checkouts/local-files.ts";
 import type { ClientOptions } from "../landing/client/call/options.ts";
-import { createClient } from "../landing/client/commands/mod.ts";
+import { clone as cloneFrom } from "../landing/clone/working-copy/clone.ts";
 import { branchConfigAt } from "../landing/settings/branch-config.ts";
 import { attempt } from "../errors.ts";
 import { writingTo } from "../platform/fs/durable.ts";
@@ -21,12 +23,25 @@ const INCLUDED_FILE = "agentq-run.config";
 
 export const clonesOf = ({ directory }: Source): string => join(directory, "clones");
 
+const CLONE_NAME = "clone";
+
+const nameOf = (id: string): string => id.replace(/[^\w-]/g, "_").slice(0, 40);
+
 /** No path is used twice, so nothing that an earlier attempt has left can reach the clone. */
 export const newClonePath = (source: Source, id: string): string =>
-  join(
-    clonesOf(source),
-    `${id.replace(/\W/g, "_").slice(0, 40)}-${randomBytes(4).toString("hex")}`,
-  );
+  join(clonesOf(source), `${nameOf(id)}-${randomBytes(4).toString("hex")}`, CLONE_NAME);
+
+/** The clones that have a folder now. Such a folder has a heartbeat file from before it is made until it is gone. */
+export const listClones = (source: Source): string[] =>
+  namesIn(clonesOf(source)).filter((name) => name.endsWith(".beat"))
+    .map((name) => join(clonesOf(source), basename(name, ".beat"), CLONE_NAME));
+
+/**
+ * The folder that belongs to the clone's job, and is locked and removed as a whole. So a worktree at `../feature` is
+ * the job's own. A slot of an earlier release has no folder around it.
+ */
+export const folderOf = (clone: string): string =>
+  basename(clone) === CLONE_NAME ? dirname(clone) : clone;
 
 /** The flags that lead a suggested command to a job's clone. */
 export const flagsFor = (clone: string): Flags => ({ repo: clone, remote: null });
@@ -44,16 +59,20 @@ export function inClone<T>(directory: string, read: (clone: Repository) => T): T
 export async function makeClone(
   { source, cache }: { readonly source: Source; readonly cache: Cache },
   directory: string,
-  token: string,
+  { id, token }: { readonly id: string; readonly token: string },
   options: ClientOptions & { readonly signal: AbortSignal },
 ): Promise<void> {
   const from = await cache.refresh(options.signal);
-  let { branch } = await createClient(options).clone(from, { directory });
+  let { branch } = await cloneFrom(from, {
+    ...{ directory, branch: options.branch, namespace: source.namespace, signal: options.signal },
+    // The other jobs need the CPU more than this one needs to start soon.
+    oneThread: true,
+  });
   const file = join(directory, ".git", "config");
   writingTo(file, () => {
     const urlLine = (value: string): string => configText({ key: "remote.origin.url", value });
     const text = fs.readFileSync(file, "utf8").replace(urlLine(from), () => urlLine(source.url));
-    // The included settings come last, so they outlast a tool that sets `core.hooksPath`, as husky does.
+    // The included settings come last, so they outlast a tool that sets `core.hooksPath`. hooks.ts follows that value.
     fs.writeFileSync(file, text + configText({ key: "include.path", value: INCLUDED_FILE }));
     fs.writeFileSync(join(directory, ".git", "agentq-id"), claimantOf(token));
   });
@@ -61,19 +80,38 @@ export async function makeClone(
     const use = clientIn({ directory, settings: cache.settings }, options);
     branch = (await use((client) => client.start())).branch ?? branch;
   }
-  protectClone(source, directory, branch, token);
+  const own = `job-${nameOf(id)}`;
+  startBranch(directory, own, branch);
+  protectClone(source, directory, [branch, own], token);
+}
+
+/** Many hooks forbid commits on the shared branch, so the job works on one of its own, which tracks it. */
+function startBranch(directory: string, name: string, upstream: string): void {
+  const ref = `refs/heads/${name}`;
+  inClone(directory, (clone) => {
+    const { oid } = clone.head();
+    if (oid !== null) updateRef(clone, { ref, new: oid, message: "branch: Created from HEAD" });
+    setSymbolicRef(clone, "HEAD", ref);
+  });
+  const file = join(directory, ".git", "config");
+  const settings = [
+    { key: `branch.${name}.remote`, value: "origin" },
+    { key: `branch.${name}.merge`, value: `refs/heads/${upstream}` },
+    // A plain `git push` then meets the guard, which says what to do instead.
+    { key: "push.default", value: "upstream" },
+  ];
+  writingTo(file, () => fs.appendFileSync(file, settings.map(configText).join("")));
 }
 
 /** Gives a clone what protects the caller's own: its settings, hooks, excludes and local files. */
 export function protectClone(
   source: Source,
   directory: string,
-  branch: string,
+  branches: readonly string[],
   token: string,
 ): void {
   const { caller, settings } = source;
   const gitDir = join(directory, ".git");
-  const hooks = join(gitDir, "hooks");
   // Settings that cannot be read are for the lander to report, and a job may be meant to repair them.
   const wanted = attempt(() =>
     inClone(directory, (clone) => branchConfigAt(clone.objects, clone.head().oid).localFiles)
@@ -85,16 +123,20 @@ export function protectClone(
     ...local.map(({ path }) => `\n/${path.replace(/[\\*?[ ]/g, "\\$&")}\n`),
   ];
   writingTo(gitDir, () => {
+    const hooks = writeHooks(gitDir, source, branches, token);
     const all = [...settings, { key: "core.hooksPath", value: hooks }];
     fs.writeFileSync(join(gitDir, INCLUDED_FILE), all.map(configText).join(""));
-    writeHooks(hooks, source, branch, token);
+    // The commands that a summary suggests run without the environment of `run`.
+    if (caller) fs.writeFileSync(join(gitDir, LENDER_FILE), caller.gitDir);
+    fs.mkdirSync(join(gitDir, "hooks"), { recursive: true });
     fs.mkdirSync(join(gitDir, "info"), { recursive: true });
     for (const text of excludes) fs.appendFileSync(join(gitDir, "info", "exclude"), text);
   });
   copyLocalFiles(directory, local);
 }
 
-export function removeClone(directory: string): void {
+export function removeClone(clone: string): void {
+  const directory = folderOf(clone);
   writingTo(directory, () => {
     // Unlike `rm`, this gets into read-only folders.
     if (fs.existsSync(directory)) openWorkTree(dirname(directory)).remove(basename(directory));

@@ -11,6 +11,7 @@ import { flagsFor, inClone } from "./clones.ts";
 import { decide, type Facts, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
 import { isFault } from "./faults.ts";
+import { takeHookWarnings } from "./hooks.ts";
 import type { JobText } from "./job-text.ts";
 import { trailerOf } from "./ownership.ts";
 import { workBeyondTask, workOutsideHead } from "./stray-work.ts";
@@ -41,6 +42,9 @@ const OF_THE_TASK: readonly ErrorCode[] = [
 const REASON_LAG_MS = 2000;
 
 const UNCHECKED = "its task has landed, and no check ran on it";
+
+const COMMIT_YOURSELF =
+  "The message was the job's first line. Commit all files yourself, with a message that the hook accepts.";
 
 /** The options of `submit` that concern its checks. */
 export type CheckOptions = Pick<
@@ -157,17 +161,19 @@ export async function runJob(context: JobContext): Promise<Ending> {
   }
 
   async function submit(task: TaskStatusDocument | null, facts: Facts): Promise<void> {
-    const { ticket: before, base, wasReminded } = record.current;
+    const { ticket: before, base, wasReminded, isTitleRefused } = record.current;
     const clone = record.current.clone!;
     const ticket = newestTicket(task);
     const isSubmitted = ticket !== before;
+    const isEdited = await hasEdits();
     // A repair inherits its message. In the task's own clone, the same title marks one.
-    const title = task === null ? job.title : isSubmitted ? task.title : undefined;
-    const message = task === null ? `${title}\n\n${trailerOf(token)}` : title;
+    const usualTitle = task === null ? job.title : isSubmitted ? task.title : undefined;
+    // With nothing to commit, no hook would see the title, and it would still name the landing.
+    const title = isTitleRefused && task === null && !isEdited ? undefined : usualTitle;
+    const message = title && task === null ? `${title}\n\n${trailerOf(token)}` : title;
     const { verifyCmd } = checks;
     /** The clone keeps the work, and this command asks the question again, with its answers. */
     const command = spell("submit", { message: title, key, verifyCmd }, flagsFor(clone));
-    const isEdited = await hasEdits();
     if (isSubmitted && !isEdited && task?.tickets.some((one) => one.candidate === head())) {
       return record.update({ stage: "idle" });
     }
@@ -204,7 +210,11 @@ export async function runJob(context: JobContext): Promise<Ending> {
         }
         return record.update({ stage: "idle" });
       }
-      stop = error;
+      const { hook, output } = error.details ?? {};
+      const isOfTitle = hook === "commit-msg" && task === null;
+      if (isOfTitle) record.update({ isTitleRefused: true });
+      const hint = [output, isOfTitle ? COMMIT_YOURSELF : error.hint].filter(Boolean).join("\n");
+      stop = { message: error.message, hint };
     }
     if (repairsUsed(facts) >= facts.maxRepairs) throw new Stopped(stop.message, command);
     const repairs = repairsUsed(facts) + 1;
@@ -233,6 +243,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
   for (let hasWaitedForReason = false;;) {
     const task = await readTask();
     const note = record.current;
+    if (note.clone !== null) takeHookWarnings(note.clone).forEach(context.warn);
     // A retry must reach the agent, even if no repairs are allowed.
     const maxRepairs = Math.max(context.maxRepairs, Number(note.retriedAt !== null));
     const facts: Facts = { task, note, maxRepairs };

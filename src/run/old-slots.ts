@@ -32,6 +32,6 @@ export function takeOverSlot(source: Source, { id, clone, token }: JobRecord): v
   fs.rmSync(join(slotsOf(source), begunFileOf(id)), { force: true });
   if (clone === null || !fs.existsSync(`${clone}.json`)) return;
   const [branch = "main"] = inClone(clone, ({ config }) => config.subsections("branch"));
-  protectClone(source, clone, branch, token);
+  protectClone(source, clone, [branch], token);
   fs.rmSync(`${clone}.json`);
 }

@@ -10,6 +10,32 @@ import type { UseClient } from "./source.ts";
 
 export const trailerOf = (token: string): string => `Job-Stamp: ${token}`;
 
+/**
+ * The end of a `prepare-commit-msg` hook. The trailer joins the message's own trailers, because git and hosts read only
+ * the last paragraph. Without git, a paragraph counts as trailers if all of its lines are.
+ */
+export const addingTrailer = (token: string): string =>
+  `[ -n "$2" ] || exit 0
+trailer='${trailerOf(token)}' message= place=title
+while IFS= read -r line || [ -n "$line" ]; do
+  message="$message$line
+"
+  case $place:$line in
+    *"$trailer"*) exit 0 ;;
+    title: | gap: | text: | trailers:) place=gap ;;
+    title:* | text:* | trailers:[[:blank:]]*) ;;
+    *:"BREAKING CHANGE: "* | *:"(cherry picked from commit "*) place=trailers ;;
+    *) case \${line%%: *} in "$line" | *[!A-Za-z0-9-]*) place=text ;; *) place=trailers ;; esac ;;
+  esac
+done <"$1"
+[ -n "$message" ] || exit 0
+printf %s "$message" >"$1"
+git interpret-trailers --in-place --no-divider --where end --if-exists add --if-missing add \\
+  --trailer "$trailer" "$1" 2>/dev/null && exit
+[ $place = trailers ] || echo >>"$1"
+echo "$trailer" >>"$1"
+`;
+
 const tokensIn = (message: string): string[] =>
   [...message.matchAll(/^Job-Stamp: (\w+)$/gm)].map(([, token]) => token!);
 

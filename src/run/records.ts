@@ -44,6 +44,8 @@ const recordSchema = z.object({
   briefing: z.string(),
   /** The agent has been told of its work outside HEAD. */
   wasReminded: z.boolean(),
+  /** A `commit-msg` hook has refused the job's title. */
+  isTitleRefused: z.optional(z.boolean()),
   /** The agent has started while the key had no task. */
   hasBegun: z.boolean(),
   /** The number of its task, once that is known to be its own. */

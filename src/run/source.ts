@@ -3,15 +3,18 @@
  *
  *   STATE/jobs/ORIGIN/cache/     the fetched objects (cache.ts)
  *   STATE/jobs/ORIGIN/records/   a record for each job (records.ts)
- *   STATE/jobs/ORIGIN/clones/    a clone for each job (clones.ts)
+ *   STATE/jobs/ORIGIN/clones/    a folder for each job, with its clone (clones.ts)
  */
 import { join } from "node:path";
 import process from "node:process";
 import { type GitConfig, openConfig } from "../git/config/config.ts";
-import { commandEntries } from "../git/config/config-command.ts";
 import { type ConfigEntry, quoteConfig } from "../git/config/config-file.ts";
-import type { Env } from "../git/config/config-sources.ts";
-import { childEnvironment } from "../git/repository/child-environment.ts";
+import {
+  loginOf,
+  ownEntries,
+  withoutPassword,
+  withSettings,
+} from "../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../git/repository/repository.ts";
 import { parseRemoteUrl, resolveRemote } from "../git/transport/remote.ts";
 import type { Context } from "../landing/client/call/context.ts";
@@ -23,8 +26,6 @@ import { hash } from "../platform/hash.ts";
 /** Who commits, what may be committed, and how ssh is called. */
 const SETTINGS =
   /^((user|author|committer|gpg|hook)\.|commit\.gpgsign$|core\.(sshcommand|askpass|excludesfile)$)/;
-/** Any of these may hold a password. */
-const LOGIN = /^(credential|http|url)\./;
 
 export interface Source {
   /** It has no password. */
@@ -44,39 +45,24 @@ export interface Source {
 
 export function sourceOf(context: Context): Source {
   const caller = context.repositoryOrNull();
-  const general = openConfig({ repository: null });
-  const config = caller?.config ?? general;
+  const config = caller?.config ?? openConfig({ repository: null });
   const base = caller ? caller.workTree ?? caller.gitDir : currentDirectory();
   const { pushUrl } = resolveRemote(config, context.remote, base);
   const location = parseRemoteUrl(pushUrl, base, process.env);
   const whole = location.kind === "file" ? location.path : pushUrl;
-  const url = whole.replace(/^(https?:\/\/)[^/]*@/i, "$1");
+  const url = withoutPassword(whole);
   const { branch, namespace, stateDirectory: state } = context;
   const name = hash("sha256", JSON.stringify([url, branch, namespace])).slice(0, 12);
-  // A global file counts too, because it may apply only to the caller's directory.
-  const own = config.entries().filter(({ key, value, level }) =>
-    level === "local" || level === "worktree" || !general.getAll(key).includes(value ?? "")
-  );
   return {
     ...{ url, namespace, state, caller, config },
     isLocal: location.kind === "file",
     directory: join(state, "jobs", name),
     settings: [
-      ...own.filter(({ key }) => SETTINGS.test(key)),
+      ...ownEntries(config).filter(({ key }) => SETTINGS.test(key)),
       { key: "agentq.namespace", value: namespace },
     ],
-    login: [
-      ...own.filter(({ key }) => LOGIN.test(key)).map((entry) => limitToServer(entry, url)),
-      ...url === whole ? [] : [{ key: `url.${whole}.insteadof`, value: url }],
-    ],
+    login: loginOf(config, whole),
   };
-}
-
-/** The agent's environment applies to every repository, so a header must not go to every server. */
-function limitToServer({ key, value }: ConfigEntry, url: string): ConfigEntry {
-  const server = /^https?:\/\/[^/]+/i.exec(url)?.[0];
-  const [section, name, more] = key.split(".");
-  return { key: server && more === undefined ? `${section}.${server}.${name}` : key, value };
 }
 
 export function configText({ key, value }: ConfigEntry): string {
@@ -86,27 +72,14 @@ export function configText({ key, value }: ConfigEntry): string {
   return `[${section}${subsection}]\n\t${name} = ${quoteConfig(value ?? "true")}\n`;
 }
 
-/** The changes to the environment that add these settings, and that lead no command to the caller's clone. */
-export const environmentWith = (settings: readonly ConfigEntry[]): Env =>
-  childEnvironment(process.env, [...settings, ...commandEntries(process.env)]);
-
 /** A repository of ours, with the settings that it gets in memory. */
 export interface Place {
   readonly directory: string;
   readonly settings: readonly ConfigEntry[];
 }
 
-export function openPlace({ directory, settings }: Place): Repository {
-  const repository = openRepository(directory);
-  if (settings.length === 0) return repository;
-  const { gitDir, commonDir, workTree } = repository;
-  const branch = (): string | null => repository.head().branch;
-  const config = openConfig({
-    repository: { gitDir, commonDir, workTree, branch, worktreeConfig: false },
-    env: { ...process.env, ...environmentWith(settings) },
-  });
-  return Object.defineProperty(repository, "config", { value: config });
-}
+export const openPlace = ({ directory, settings }: Place): Repository =>
+  withSettings(openRepository(directory), settings);
 
 /** Makes one call of a client. */
 export type UseClient = <T>(call: (client: Client) => Promise<T>) => Promise<T>;

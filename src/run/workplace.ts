@@ -11,7 +11,7 @@ import { openOutbox } from "../landing/clone/outbox/submissions.ts";
 import { realPath } from "../landing/checks/checkouts/checkouts.ts";
 import { systemClock } from "../platform/clock.ts";
 import { writingTo } from "../platform/fs/durable.ts";
-import { makeClone, newClonePath, removeClone } from "./clones.ts";
+import { folderOf, makeClone, newClonePath, removeClone } from "./clones.ts";
 import { endProcesses } from "./processes.ts";
 import type { HeldRecord } from "./records.ts";
 import type { Run } from "./run.ts";
@@ -33,11 +33,12 @@ const watchers = new Map<string, ReturnType<typeof watchSilence>>();
 
 /** Returns null if another worker may be using the clone. */
 export function lockClone(clone: string): WorktreeLock | null {
-  const directory = dirname(clone);
+  const folder = folderOf(clone);
+  const directory = dirname(folder);
   writingTo(directory, () => fs.mkdirSync(directory, { recursive: true, mode: 0o700 }));
   if (!watchers.has(directory)) watchers.set(directory, watchSilence(directory, systemClock));
-  watchers.get(directory)!.breakSilent(basename(clone));
-  return takeWorktreeLock(directory, basename(clone));
+  watchers.get(directory)!.breakSilent(basename(folder));
+  return takeWorktreeLock(directory, basename(folder));
 }
 
 /** Takes a clone's submissions out of the outbox, from which any later command would deliver an unsent one. */
@@ -87,11 +88,10 @@ export function openWorkplace(
     },
     async renewClone() {
       await discardClone();
-      const { id, token } = record.current;
-      const clone = newClonePath(run.source, id);
+      const clone = newClonePath(run.source, record.current.id);
       lock = lockClone(clone);
       try {
-        await makeClone(run, clone, token, options);
+        await makeClone(run, clone, record.current, options);
         record.update({ clone });
       } catch (error) {
         removeClone(clone);
