@@ -8,17 +8,17 @@ import { agentCommit, run, runJson } from "../harness/agent.ts";
 import { keeping, submitAway } from "../harness/keeping.ts";
 import { scenario } from "../harness/scenario.ts";
 
-scenario("submit --quiet warns that the existing ticket lacks the requested check", async () => {
+scenario("submit --quiet stops if the existing ticket lacks the requested check", async () => {
   const { agent } = await keeping();
   await runJson(agent, ["flush"]);
-  const { stdout, stderr } = await run(agent, [
+  const { status, stdout } = await run(agent, [
     "submit",
     "--verify-cmd",
     "false",
     "--quiet",
     "--json",
   ]);
-  assert.ok(stderr.includes(JSON.parse(stdout).warnings[0]), stderr);
+  assert.deepEqual([status, JSON.parse(stdout).error.code], [1, "check-not-run"]);
 });
 
 for (
