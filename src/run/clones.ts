@@ -23,25 +23,26 @@ const INCLUDED_FILE = "agentq-run.config";
 
 export const clonesOf = ({ directory }: Source): string => join(directory, "clones");
 
-const CLONE_NAME = "clone";
-
 const nameOf = (id: string): string => id.replace(/[^\w-]/g, "_").slice(0, 40);
+
+/** Tools such as Docker Compose name a project after its folder, so the clone has a name of its own too. */
+const cloneIn = (source: Source, name: string): string => join(clonesOf(source), name, name);
 
 /** No path is used twice, so nothing that an earlier attempt has left can reach the clone. */
 export const newClonePath = (source: Source, id: string): string =>
-  join(clonesOf(source), `${nameOf(id)}-${randomBytes(4).toString("hex")}`, CLONE_NAME);
+  cloneIn(source, `${nameOf(id)}-${randomBytes(4).toString("hex")}`);
 
 /** The clones that have a folder now. Such a folder has a heartbeat file from before it is made until it is gone. */
 export const listClones = (source: Source): string[] =>
   namesIn(clonesOf(source)).filter((name) => name.endsWith(".beat"))
-    .map((name) => join(clonesOf(source), basename(name, ".beat"), CLONE_NAME));
+    .map((name) => cloneIn(source, basename(name, ".beat")));
 
 /**
  * The folder that belongs to the clone's job, and is locked and removed as a whole. So a worktree at `../feature` is
  * the job's own. A slot of an earlier release has no folder around it.
  */
 export const folderOf = (clone: string): string =>
-  basename(clone) === CLONE_NAME ? dirname(clone) : clone;
+  basename(clone) === basename(dirname(clone)) ? dirname(clone) : clone;
 
 /** The flags that lead a suggested command to a job's clone. */
 export const flagsFor = (clone: string): Flags => ({ repo: clone, remote: null });
@@ -80,27 +81,36 @@ export async function makeClone(
     const use = clientIn({ directory, settings: cache.settings }, options);
     branch = (await use((client) => client.start())).branch ?? branch;
   }
-  const own = `job-${nameOf(id)}`;
-  startBranch(directory, own, branch);
-  protectClone(source, directory, [branch, own], token);
+  protectClone(source, directory, [branch, ownBranchOf(id)], token);
 }
 
-/** Many hooks forbid commits on the shared branch, so the job works on one of its own, which tracks it. */
-function startBranch(directory: string, name: string, upstream: string): void {
+const ownBranchOf = (id: string): string => `job-${nameOf(id)}`;
+
+/**
+ * Moves HEAD to a branch of the job's own, because many hooks forbid commits on the shared one.
+ * @returns false if HEAD was on no shared branch
+ */
+export function leaveSharedBranch(directory: string, id: string): boolean {
+  const name = ownBranchOf(id);
   const ref = `refs/heads/${name}`;
-  inClone(directory, (clone) => {
-    const { oid } = clone.head();
-    if (oid !== null) updateRef(clone, { ref, new: oid, message: "branch: Created from HEAD" });
+  const upstream = inClone(directory, (clone) => {
+    const { oid, branch } = clone.head();
+    const tracked = clone.config.get(`branch.${branch?.slice("refs/heads/".length)}.merge`);
+    if (oid === null || !tracked || tracked !== branch || clone.refs.get(ref)) return null;
+    updateRef(clone, { ref, new: oid, message: "branch: Created from HEAD" });
     setSymbolicRef(clone, "HEAD", ref);
+    return tracked;
   });
+  if (upstream === null) return false;
   const file = join(directory, ".git", "config");
   const settings = [
     { key: `branch.${name}.remote`, value: "origin" },
-    { key: `branch.${name}.merge`, value: `refs/heads/${upstream}` },
+    { key: `branch.${name}.merge`, value: upstream },
     // A plain `git push` then meets the guard, which says what to do instead.
     { key: "push.default", value: "upstream" },
   ];
   writingTo(file, () => fs.appendFileSync(file, settings.map(configText).join("")));
+  return true;
 }
 
 /** Gives a clone what protects the caller's own: its settings, hooks, excludes and local files. */

@@ -23,7 +23,7 @@ scenario(
       world.args(["--concurrency", "2", "--repairs", "1"]),
     );
     const { number, ticket } = await runJson(world.ada, ["status", "--key", "hopeless"]);
-    assert.deepEqual([status, stdout.replace(/\/\S+\/(\w+)-\w+\/clone$/gm, "$1").split("\n")], [1, [
+    assert.deepEqual([status, stdout.replace(/\/\S+\/(\w+)-\w+$/gm, "$1").split("\n")], [1, [
       "idle failed: the agent changed nothing",
       "  Its clone is idle",
       "  agentq queue failed retry night idle",

@@ -50,7 +50,7 @@ ${script}\n`,
     /** The clones that the jobs have now. */
     clones: () =>
       readdirSync(join(ada.state, "jobs"), { recursive: true })
-        .filter((path) => /^\w+\/clones\/[\w-]+\/clone$/.test(path))
+        .filter((path) => /^\w+\/clones\/([\w-]+)\/\1$/.test(path))
         .map((path) => join(ada.state, "jobs", path)),
     files: () => git(origin.dir, "ls-tree", "-r", "--name-only", "main").split("\n"),
     runs: () => logLines(join(marks, "runs")),

@@ -124,6 +124,7 @@ test("a dependency's script runs again unless the install's reads show that it n
       ["npm ci", none, false, { ".gitignore": "2" }, /^$/],
       ["npm ci", [...none, ".gitignore"], false, { ".gitignore": "2" }, /npm ci$/],
       ["npm ci", none, false, { ".editorconfig": "" }, /npm rebuild gen \|\|/],
+      ["npm ci", none, false, { ".npmignore": "", "pyproject.toml": "" }, /npm rebuild gen \|\|/],
       ["npm ci", none, false, { ".npm-extension.mjs": "" }, /npm ci$/],
       ["npm ci --ignore-scripts", [], false, add, /^$/],
       ["A=b pnpm i", none, false, add, /A=b pnpm rebuild -r gen \|\|/],

@@ -8,23 +8,23 @@ import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { hash } from "../../../platform/hash.ts";
 import type { Install } from "../../settings/install.ts";
-import { type ManagerRow, MANAGERS } from "../../settings/managers.ts";
+import { type Manager, MANAGERS } from "../../settings/managers.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import type { Place } from "./family.ts";
 
-/** One manager may read the files of another, as Bun does with npm's lock file. Its dotfiles begin with its name. */
-const MANIFESTS = [
-  ".{npm,pnp,yarn,bun,deno}*",
-  "package.{yaml,json5}",
-  ...Object.values<ManagerRow>(MANAGERS)
-    .flatMap(({ manifests, locks }) => [...manifests, ...Object.keys(locks)]),
-];
+/** The manifests and lock files of these managers. One may read those of another, as Bun does with npm's lock file. */
+export const filesOf = (managers: readonly Manager[]): string[] =>
+  managers.flatMap((one) => [...MANAGERS[one].manifests, ...Object.keys(MANAGERS[one].locks)]);
 
-/** The manifests and dotfiles of any manager, in these folders and in those above them. */
-export function settingsIn({ tracked }: Place, folders: readonly string[]): string[] {
+/** The files with one of these names, in these folders and in those above them. */
+export function settingsIn(
+  { tracked }: Place,
+  folders: readonly string[],
+  names: readonly string[],
+): string[] {
   const around = new Set([""]);
   for (let folder of folders) for (; folder !== ""; folder = parentOf(folder)) around.add(folder);
-  const isManifest = pathMatcher(MANIFESTS);
+  const isManifest = pathMatcher(names);
   return tracked.filter((path) => around.has(parentOf(path)) && isManifest(posix.basename(path)));
 }
 

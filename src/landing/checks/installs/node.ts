@@ -8,7 +8,7 @@ import { cachesOf, type Install, locksOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { type Family, namesIn, type Place, read } from "./family.ts";
 import { storedIds } from "./inputs.ts";
-import { DEPENDENCY_FIELD, nodeInputs, programsOf } from "./node-inputs.ts";
+import { DEPENDENCY_FIELD, NODE_MANAGERS, nodeInputs, programsOf } from "./node-inputs.ts";
 import { fieldsOf, isWithin, type NodePackage, packagesOf } from "./node-packages.ts";
 import { storeVariables, withPrivateStore } from "./shared-stores.ts";
 
@@ -95,7 +95,7 @@ const yarnCaches = (installs: readonly Install[]): string[] =>
     .map(({ folder }) => posix.join(byteString(folder), ".yarn/cache"));
 
 export const node: Family = {
-  managers: ["npm", "pnpm", "yarn", "bun", "deno"],
+  managers: NODE_MANAGERS,
   folders(place, installs) {
     const isKept = pathMatcher(cachesOf(installs));
     const apart = [...installs.flatMap(locksOf).map(byteString), ...yarnCaches(installs)];

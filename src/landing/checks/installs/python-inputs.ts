@@ -5,8 +5,9 @@ import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { type Install, locksOf } from "../../settings/install.ts";
 import { digestOf } from "../checkouts/traits.ts";
-import { namedByCommands, pathsFrom, settingsIn, storedIds } from "./inputs.ts";
+import { filesOf, namedByCommands, pathsFrom, settingsIn, storedIds } from "./inputs.ts";
 import { named, type Place, read } from "./family.ts";
+import { PYTHON_MANAGERS } from "./python-activation.ts";
 
 const MANIFEST = /^(pyproject\.toml|setup\.(py|cfg))$/;
 const ARCHIVE = /\.(whl|tar\.gz)$/;
@@ -56,7 +57,8 @@ function storedPackages(place: Place, installs: readonly Install[]): string[] {
 
 export function pythonInputs(place: Place, installs: readonly Install[]): string[] {
   const folders = installs.map(({ folder }) => byteString(folder));
-  const settings = settingsIn(place, [...folders, ...named(place, MANIFEST).map(parentOf)]);
+  const packages = named(place, MANIFEST).map(parentOf);
+  const settings = settingsIn(place, [...folders, ...packages], filesOf(PYTHON_MANAGERS));
   // What a manifest reads is for the build, which every run repeats. The seal has the requirements that result.
   return [...settings, ...listsReadBy(place, installs, [])];
 }
