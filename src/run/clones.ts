@@ -3,7 +3,6 @@ import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Flags } from "../advice/command.ts";
 import { namesIn, readIfPresent } from "../git/files.ts";
-import { setSymbolicRef, updateRef } from "../git/refs/ref-update.ts";
 import { LENDER_FILE } from "../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../git/repository/repository.ts";
 import { openWorkTree } from "../git/worktree/work-tree.ts";
@@ -24,6 +23,9 @@ const INCLUDED_FILE = "agentq-run.config";
 export const clonesOf = ({ directory }: Source): string => join(directory, "clones");
 
 const nameOf = (id: string): string => id.replace(/[^\w-]/g, "_").slice(0, 40);
+
+/** See own-branch.ts. */
+export const ownBranchOf = (id: string): string => `job-${nameOf(id)}`;
 
 /** Tools such as Docker Compose name a project after its folder, so the clone has a name of its own too. */
 const cloneIn = (source: Source, name: string): string => join(clonesOf(source), name, name);
@@ -82,35 +84,6 @@ export async function makeClone(
     branch = (await use((client) => client.start())).branch ?? branch;
   }
   protectClone(source, directory, [branch, ownBranchOf(id)], token);
-}
-
-const ownBranchOf = (id: string): string => `job-${nameOf(id)}`;
-
-/**
- * Moves HEAD to a branch of the job's own, because many hooks forbid commits on the shared one.
- * @returns false if HEAD was on no shared branch
- */
-export function leaveSharedBranch(directory: string, id: string): boolean {
-  const name = ownBranchOf(id);
-  const ref = `refs/heads/${name}`;
-  const upstream = inClone(directory, (clone) => {
-    const { oid, branch } = clone.head();
-    const tracked = clone.config.get(`branch.${branch?.slice("refs/heads/".length)}.merge`);
-    if (oid === null || !tracked || tracked !== branch || clone.refs.get(ref)) return null;
-    updateRef(clone, { ref, new: oid, message: "branch: Created from HEAD" });
-    setSymbolicRef(clone, "HEAD", ref);
-    return tracked;
-  });
-  if (upstream === null) return false;
-  const file = join(directory, ".git", "config");
-  const settings = [
-    { key: `branch.${name}.remote`, value: "origin" },
-    { key: `branch.${name}.merge`, value: upstream },
-    // A plain `git push` then meets the guard, which says what to do instead.
-    { key: "push.default", value: "upstream" },
-  ];
-  writingTo(file, () => fs.appendFileSync(file, settings.map(configText).join("")));
-  return true;
 }
 
 /** Gives a clone what protects the caller's own: its settings, hooks, excludes and local files. */

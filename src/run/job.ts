@@ -7,12 +7,13 @@ import { CHANGES_REQUESTED } from "../landing/queue/chain/decision-text.ts";
 import { systemClock } from "../platform/clock.ts";
 import { PauseRequest, PermanentFailure } from "../queuefs/worker/reason.ts";
 import { afterRefusal, afterStop, afterStrayWork, INTERRUPTED, promptOf } from "./briefing.ts";
-import { flagsFor, inClone, leaveSharedBranch } from "./clones.ts";
+import { flagsFor, inClone } from "./clones.ts";
 import { decide, type Facts, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
 import { isFault } from "./faults.ts";
 import { takeHookWarnings } from "./hooks.ts";
 import type { JobText } from "./job-text.ts";
+import { onAllowedBranch } from "./own-branch.ts";
 import { trailerOf } from "./ownership.ts";
 import { workBeyondTask, workOutsideHead } from "./stray-work.ts";
 import { REASONS } from "./withdrawal.ts";
@@ -190,8 +191,10 @@ export async function runJob(context: JobContext): Promise<Ending> {
     await context.assertHeld();
     let stop: Pick<AgentqError, "message" | "hint">;
     try {
-      const result = await use((client) =>
-        client.submit({ ...checks, key, message, noWait: true })
+      const result = await onAllowedBranch(
+        clone,
+        record.current.id,
+        () => use((client) => client.submit({ ...checks, key, message, noWait: true })),
       );
       if (result.ticket !== null && newestTicket(await readTask()) !== before) {
         return record.update({ stage: "idle" });
@@ -211,8 +214,6 @@ export async function runJob(context: JobContext): Promise<Ending> {
         return record.update({ stage: "idle" });
       }
       const { hook, output } = error.details ?? {};
-      // The next step submits again, and the agent hears only of a refusal on its own branch.
-      if (hook === "pre-commit" && leaveSharedBranch(clone, record.current.id)) return;
       const isOfTitle = hook === "commit-msg" && task === null;
       if (isOfTitle) record.update({ isTitleRefused: true });
       const hint = [output, isOfTitle ? COMMIT_YOURSELF : error.hint].filter(Boolean).join("\n");

@@ -48,6 +48,15 @@ scenario("hooks that object to the branch or the title leave a way to land", asy
   assert.match(stdout, /feat: work/);
 });
 
+scenario("a refusal of its content leaves a job on the queue's branch", async () => {
+  const world = await night("if [ -e bad ]; then /bin/rm bad; else touch bad work; fi");
+  setHook(world, "pre-commit", "test ! -e bad && grep -q heads/main .git/HEAD");
+  await world.enqueue("a");
+  await world.run();
+  assert.deepEqual(world.runs(), ["a job", "a repair"]);
+  assert.deepEqual(world.files(), ["agentq.json", "list", "work"]);
+});
+
 scenario("the job's stamp joins the message's trailers, with and without git", async () => {
   const world = await night(`touch $id; case $id in
     git) ${WITH_GIT}; git add -A; git commit -qm One -m "Refs: #4" ;;
