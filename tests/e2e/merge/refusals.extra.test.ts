@@ -434,7 +434,9 @@ scenario("resubmitting with other flags warns that the ticket is unchanged", asy
   const same = await run(a, ["submit", "--no-wait", "--verify-cmd", "true"]);
   assert.doesNotMatch(same.stderr, /--again/);
   const other = await run(a, ["submit", "--no-wait", "--verify-cmd", "false", "--title", "t"]);
-  assert.match(other.stderr, /ticket 0 was submitted without this --verify-cmd, --title .*--again/);
+  assert.match(other.stderr, /ticket 0 was submitted without this --title .*--again/);
+  assert.match(other.stderr, /task 0 is queued, and can land without this --verify-cmd/);
+  assert.equal(other.status, 1);
   const long = await runJson(a, ["pause", "--reason", "x".repeat(5000)], 64);
   assert.match(long.error.message, /longer than 4096 bytes/);
 });
