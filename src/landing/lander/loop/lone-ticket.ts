@@ -26,10 +26,10 @@ function hasLoneTicket({ queue, host, options }: Session, snapshot: Snapshot): b
 export const hasLoneVerdict = (session: Session, snapshot: Snapshot): boolean =>
   hasLoneTicket(session, snapshot) && session.tools?.local.hasChanged() === true;
 
-/** Whether the holder has landed the only ticket of `snapshot`. */
+/** Whether the holder has landed the only ticket of `snapshot`. The first result is read back, since its ref may be hidden. */
 export function isDone(session: Session, snapshot: Snapshot | null): boolean {
   const control = session.seat.held()?.control();
-  return snapshot !== null && hasLoneTicket(session, snapshot) &&
+  return snapshot !== null && snapshot.done !== null && hasLoneTicket(session, snapshot) &&
     control?.confirmed === snapshot.next && control.tip !== snapshot.tip;
 }
 

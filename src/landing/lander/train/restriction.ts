@@ -8,7 +8,7 @@
  * A refusal is only text, so a freeze looks like a missing permission. One ticket's refusals therefore lapse soon.
  *
  * `land` may be the only process that can move the branch, and then no refusal need ever come. So it always counts
- * only the sites that have landed.
+ * only the passes of sites that have landed.
  */
 import type { Restriction } from "../../queue/chain/message-schemas.ts";
 import { type Fact, siteOf } from "./facts.ts";
@@ -69,10 +69,13 @@ export function afterLanding(
 /**
  * The runs that count. Claims and failures go with the passes, or this machine would wait for a pass that it ignores.
  * @param landers the other sites whose runs count. Default: all.
+ * @param isExempt selects runs that count wherever they ran
  */
 export function countedRuns(
   runs: readonly Fact[],
   landers: readonly string[] | undefined,
+  isExempt?: (run: Fact) => boolean,
 ): readonly Fact[] {
-  return landers ? runs.filter((run) => run.local || landers.includes(siteOf(run))) : runs;
+  if (landers === undefined) return runs;
+  return runs.filter((run) => run.local || landers.includes(siteOf(run)) || isExempt?.(run));
 }

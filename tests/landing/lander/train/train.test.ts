@@ -165,13 +165,19 @@ describe("parallel runs", () => {
       bySubmitter: false,
       passedBefore: false,
     };
-    for (const [setting, runs] of [[2, []], [1, ["0-0"]]]) {
+    const rows = [[2, "wait", []], [1, "wait", ["0-0"]], [2, "land", ["0-0"]], [1, "land", [
+      "0-0",
+    ]]];
+    for (const [setting, call, runs] of rows) {
       const fleet = await queued({ parallel: setting }, good(1));
       fleet.fake.refs.set(
         "refs/weave/main/spec/0",
         fleet.fake.write("commit", chainCommit([], forged, 1).content),
       );
-      await fleet.run(fleet.land("lander", fleet.machine("lander")));
+      const machine = fleet.machine("lander");
+      await fleet.run(
+        call === "land" ? fleet.land("lander", machine) : fleet.wait("lander", machine, 0),
+      );
       assert.deepEqual(fleet.spans(), runs);
     }
   });
