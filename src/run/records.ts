@@ -42,7 +42,7 @@ const recordSchema = z.object({
   retriedAt: z.nullable(z.int()),
   /** What the agent has to know besides the job's text. */
   briefing: z.string(),
-  /** The agent has been told of its work outside HEAD. */
+  /** The agent has had a reminder about its work outside HEAD. */
   wasReminded: z.boolean(),
   /** A `commit-msg` hook has refused the job's title. */
   isTitleRefused: z.optional(z.boolean()),

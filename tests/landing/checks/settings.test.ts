@@ -64,7 +64,7 @@ test("a setup keeps the usual folders of packages without the setting cache", as
   assert.equal((await check()).report, report);
 });
 
-test("a check that installs by itself and lacks its registry is told of install", async () => {
+test("a check that installs by itself and lacks its registry gets a hint about install", async () => {
   const { check } = await branch({});
   assert.match((await check("echo EAI_AGAIN; false && npm ci")).report, /as "install" in agentq/);
   assert.doesNotMatch((await check("echo EAI_AGAIN; false")).report, /install/);

@@ -1,4 +1,4 @@
-/** What an agent is told about a task that it can repair before its ticket has a result. */
+/** What an agent learns about a task that it can repair before its ticket has a result. */
 import { spell } from "../../../../advice/spell.ts";
 import { noteShown } from "../../../clone/tasks/events.ts";
 import { describeTask, wordsFor } from "../../../clone/tasks/naming.ts";
