@@ -6,6 +6,10 @@ import { withWorld } from "../submit/world.ts";
 const STACK = `git checkout -qb lower; save Library lib debug; git tag old
   git checkout -qb upper; save Page page; git checkout -q lower`;
 const AMEND = "git rm -q debug; git commit -q --amend --no-edit";
+/** Without a reflog, only its later date tells an amended commit from the first version. */
+const amendAfter = (seconds) =>
+  `(export GIT_COMMITTER_DATE="$(($(git log -1 --format=%at) + ${seconds})) +0000"; ${AMEND})`;
+const LOSE_REFLOGS = "git reflog expire --expire=all --all";
 const LAND = "agentq submit; git fetch -q";
 const UPPER = "git checkout -q upper";
 const REBASE = `${UPPER}; git rebase origin/main`;
@@ -118,7 +122,7 @@ const UNSTOPPED = {
     ["lib", "page"],
   ],
   "the loss of the reflogs": [
-    `${AMEND}; ${LAND}; ${UPPER}; git reflog expire --expire=all --all; agentq sync`,
+    `${amendAfter(0)}; ${LAND}; ${UPPER}; ${LOSE_REFLOGS}; agentq sync`,
     ["debug", "lib", "page"],
   ],
 };
@@ -130,12 +134,20 @@ for (const [name, [script, expected]] of Object.entries(UNSTOPPED)) {
     }));
 }
 
+test("after the loss of the reflogs, sync asks about an amend with a later date", () =>
+  story(
+    "squash",
+    `${amendAfter(1)}; ${LAND}; ${UPPER}; ${LOSE_REFLOGS}`,
+    async ({ ada, files }) => {
+      await ada(/your other commits, run (.*)/.exec(await ada("agentq sync", 1))[1]);
+      assert.deepEqual(files(), ["debug", "lib", "page"]);
+    },
+  ));
+
 test("after a reset that undoes a landed amend, sync asks, and its hint lands the branch as it is", () =>
   story(
     "squash",
-    // Only its later date tells an amended commit from the first version.
-    `(export GIT_COMMITTER_DATE="$(($(git log -1 --format=%at) + 1)) +0000"; ${AMEND})
-    ${LAND}; git reset --hard old; save More more`,
+    `${amendAfter(1)}; ${LAND}; git reset --hard old; save More more`,
     async ({ ada, files }) => {
       await ada(/your other commits, run (.*)/.exec(await ada("agentq sync", 1))[1]);
       assert.deepEqual(files(), ["debug", "lib", "more"]);
