@@ -89,7 +89,7 @@ async function waitFor(
   ) {
     const tasks = listTasks(context);
     const task = tasks.find(({ id }) => id === own.task);
-    if (task?.shared && isOpen(task)) throw lostBranchError(tasks, task);
+    if (task && isOpen(task)) throw lostBranchError(tasks, task);
     throw new AgentqError(
       "branch-unknown",
       `ticket ${ticket} cannot land, because its branch ${queue.names.branchName} was renamed or deleted`,

@@ -67,7 +67,6 @@ export async function versionOf(
     parent: parent?.name ?? null,
     commits,
     marks: commits.flatMap((oid) => orElse([], () => marksOf(clone.objects, oid))),
-    shared: request.shared,
     unattended: request.unattended,
   };
 }

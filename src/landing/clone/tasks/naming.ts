@@ -13,22 +13,18 @@ export const ticketNumbers = ({ tickets }: Pick<Task, "tickets">): number[] =>
 export const firstTicket = (task: Task): number | undefined =>
   task.imported?.number ?? ticketNumbers(task)[0];
 
-/** Undefined if it goes by its name, as does a task that an old release stored without `shared`. */
-export const shownNumber = (task: Task): number | undefined =>
-  task.shared ? firstTicket(task) : undefined;
-
 /** The value of `--replace` or `--after`. */
-export const argumentFor = (task: Task): string | number => shownNumber(task) ?? task.name;
+export const argumentFor = (task: Task): string | number => firstTicket(task) ?? task.name;
 
 /** The last words of a suggested command that takes the task. */
 export function wordsFor(task: Task): Word[] {
-  const namesBranch = shownNumber(task) !== undefined && (task.needsBranch || !task.isDefault);
+  const namesBranch = firstTicket(task) !== undefined && (task.needsBranch || !task.isDefault);
   return [argumentFor(task), namesBranch ? { branch: task.branch } : undefined];
 }
 
 /** Such as `task 41`, `task 2 of release` or `t3`. */
 export function labelOf(task: Task): string {
-  const number = shownNumber(task);
+  const number = firstTicket(task);
   const namesBranch = number !== undefined && !task.isDefault && task.branch !== null;
   return taskOrTicketName(number, task.name) + (namesBranch ? ` of ${task.branch}` : "");
 }
@@ -47,7 +43,7 @@ export function labelIn(store: TaskStore, name: string): string {
 
 /** The fields by which a document names a task. */
 export function fieldsFor(task: Task): { task: string; number?: number } {
-  const number = shownNumber(task);
+  const number = firstTicket(task);
   return { task: task.name, ...(number !== undefined && { number }) };
 }
 

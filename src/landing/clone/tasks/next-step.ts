@@ -68,7 +68,7 @@ export function nextStep(task: Task, facts: QueueFacts): Step {
   if (below[0] && taskState(below[0]) === "given-up") return { do: "tell" };
   // An agent that was asked for a repair, and comes back without one, may have found that an outage has ended.
   const { seen, wasAsked = broken?.asked.ticket === refusal?.ticket } = lastTicket(task);
-  const triesAgain = task.shared && seen && wasAsked && facts.urgent === undefined;
+  const triesAgain = seen && wasAsked && facts.urgent === undefined;
   if (broken && refusal.tip === facts.tip && !triesAgain) {
     const waitsFor = "a repair of the branch";
     if (facts.urgent !== undefined) return { do: "park", waitsFor };

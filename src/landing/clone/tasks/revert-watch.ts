@@ -1,10 +1,9 @@
 /** Reads what the records of landed tasks say about the search for their reverts. */
 import { lastTicket, type Task } from "./task.ts";
 
-/** Reverts are not watched for a task that an old release stored without `shared`. */
 export function isWatched(task: Task): boolean {
   const { ticket, landed } = lastTicket(task);
-  return task.shared === true && ticket !== null && landed !== undefined;
+  return ticket !== null && landed !== undefined;
 }
 
 /**

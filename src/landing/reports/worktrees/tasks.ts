@@ -4,7 +4,7 @@ import { WITHDRAWAL } from "../../queue/chain/decisions.ts";
 import { REASONS } from "../../queue/chain/reasons.ts";
 import { openQueue } from "../../queue/chain/snapshot.ts";
 import { taskQueueOf } from "../../clone/tasks/events.ts";
-import { shownNumber } from "../../clone/tasks/naming.ts";
+import { firstTicket } from "../../clone/tasks/naming.ts";
 import { mayChange, refreshTasks } from "../../clone/tasks/refresh.ts";
 import { inMemory, type TaskStore } from "../../clone/tasks/store.ts";
 import {
@@ -69,7 +69,7 @@ export function summarizeTask(task: Task): TaskSummary {
   const { ticket, reason, closed = null, needsChanges } = lastTicket(task);
   const summary = {
     name,
-    number: shownNumber(task),
+    number: firstTicket(task),
     ...(task.flags.key !== undefined && { key: task.flags.key }),
     title,
     branch,

@@ -14,7 +14,7 @@ const FAULT = { kind: "transient", message: "down" };
 const key = { ticket: 4 };
 
 const task = (ticket, fields = {}) => ({
-  ...{ name: "t1", branch: "main", isDefault: true, worktree: null, shared: true, flags: {} },
+  ...{ name: "t1", branch: "main", isDefault: true, worktree: null, flags: {} },
   ...{ head: "a", commits: ["a"], marks: [], tickets: [{ ...FIRST, ...ticket }], ...fields },
 });
 const revived = { reason: CANCELLED, seen: true, isRevivable: true, isRevived: true };

@@ -7,7 +7,7 @@ import { commandOf, stepAfterRefusal } from "../../../../src/landing/clone/tasks
 const commit = (number) => String(number).repeat(40);
 const attempt = (ticket, reason) => ({ ticket, reason, candidate: commit(ticket) });
 const taskOf = (number, reason, more = {}) => ({
-  ...{ name: `t${number}`, title: "Title", shared: true, flags: {} },
+  ...{ name: `t${number}`, title: "Title", flags: {} },
   ...{ branch: "main", isDefault: true, worktree: null, parent: null },
   ...{ base: commit(0), head: commit(number), tickets: [attempt(number, reason)] },
   ...more,

@@ -68,7 +68,7 @@ export async function assertFixIsHere(context: Context): Promise<void> {
   const repository = context.repository();
   const { detour } = readNotes(repository);
   const [task, draft] = [reopenedTask(context), detour && draftOf(repository, detour)];
-  if (!task?.shared || !draft || readMergeHeads(repository.gitDir).length > 0) return;
+  if (!task || !draft || readMergeHeads(repository.gitDir).length > 0) return;
   const hasFailed = hasFailedCheck(task);
   if (!hasFailed && detour!.was !== "waiting" || !isUntouched(await openWorktree(context))) return;
   const [carry, repair] = [carryCommand(draft), spell("submit", { replace: argumentFor(task) })];

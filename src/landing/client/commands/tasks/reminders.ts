@@ -106,9 +106,9 @@ export function reminderOf(context: Call<unknown>, reported?: string): Reminder 
     return { text, command, needAgent };
   }
   const refused = needAgent.map((task) => {
-    const { ticket, reason, needsChanges } = lastTicket(task);
+    const { reason, needsChanges } = lastTicket(task);
     const why = needsChanges ? "changes requested" : reason;
-    return `${describeTask(task)} (${task.shared ? "" : `ticket ${ticket}: `}${why})`;
+    return `${describeTask(task)} (${why})`;
   });
   const more = refused.length > MAX_NAMED ? ` and ${refused.length - MAX_NAMED} more` : "";
   // Without a name, `wait` would repeat the known refusal, whose advice may lead back here.

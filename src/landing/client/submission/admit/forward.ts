@@ -20,15 +20,15 @@ export function assertForward(clone: Repository, stack: Stack, request: SubmitRe
   const { related, tasks, upstream } = stack;
   if (upstream === null) return;
   for (const one of related) {
-    const { task, relation, form, state, isNamed, isOwn } = one;
+    const { task, relation, form, state, isNamed } = one;
     if (!["repair", "requeue", "replace"].includes(relation) || isNamed || state === "landed") {
       continue;
     }
-    if (request.task === task.id || form === "combined" || isOwn && !task.shared) continue;
+    if (request.task === task.id || form === "combined") continue;
     const place = placeOfHolding(related, one, request.candidate);
     const { undone, dropped } = heldVersion(clone, tasks, task, place, upstream);
     // A rebuild drops only what the agent has set aside, or what was removed from the branch.
-    let missing = task.shared && form !== "rebuilt" ? dropped : [];
+    let missing = form !== "rebuilt" ? dropped : [];
     if (missing.length > 0 && form === "rebased") {
       const source = {
         base: place.base && beforeRebuilds(clone, place.base),

@@ -183,7 +183,7 @@ export async function closeTask(
   const event = { kind: "ended-here", key: closing, ending } as const;
   for (const task of findTasks(tasksInQueue(context, queue), closing.ticket)) {
     const isOwn = task.worktree === worktreeName(context);
-    if (isOwn && task.shared) await tasksOf(context).record(task.name, event);
+    if (isOwn) await tasksOf(context).record(task.name, event);
   }
   return decision;
 }

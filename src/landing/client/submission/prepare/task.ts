@@ -8,6 +8,4 @@ import { taskState } from "../../../clone/tasks/task.ts";
 /** Whether a merge into this commit repairs a task. After a conflict, `submit` starts one without `reopen`. */
 export const isRepairOf = (context: Context, commit: Oid): boolean =>
   reopenedTask(context) !== undefined ||
-  tasksOf(context).list().some((task) =>
-    task.shared && task.head === commit && taskState(task) === "refused"
-  );
+  tasksOf(context).list().some((task) => task.head === commit && taskState(task) === "refused");

@@ -111,10 +111,10 @@ export async function repeatedAlternative(
 
   const isGoing = (one: Task): boolean => ["waiting", "landed"].includes(taskState(one));
   const records = await outbox?.list({ candidate }) ?? [];
-  const isUnrecorded = task.shared && taskState(task) === "waiting" &&
+  const isUnrecorded = taskState(task) === "waiting" &&
     !records.some((one) => isForQueue(one, place));
   const isFollowed = alternativesIn(task.tickets).length > 1 && isGoing(before) || isUnrecorded ||
-    lastTicket(task).isForeign && (task.shared || task.isOvertaken) && isGoing(task);
+    lastTicket(task).isForeign && isGoing(task);
   return isFollowed ? await decidingTicket(context, { session, outbox }, task) : null;
 }
 

@@ -105,7 +105,7 @@ function describeParked({ task, step }: Item): string[] {
   const waits = `${labelOf(task)} waits for ${step.waitsFor}.`;
   if (step.until === undefined || step.isTaken) return [waits];
   const turn = formatDuration(Math.max(0, step.until - systemClock.wall()));
-  const refused = task.shared ? lastTicket(task).ticket! : task.name;
+  const refused = lastTicket(task).ticket!;
   const show = spell("show", ANY_BRANCH, refused, wordsFor(task)[1]);
   return [
     `${waits} Another agent was asked for it, and your turn comes in ${turn}.`,
