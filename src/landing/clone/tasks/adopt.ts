@@ -8,6 +8,7 @@ import {
   parseOldNote,
 } from "../../../migrations/tasks.ts";
 import { hash } from "../../../platform/hash.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
 import type { SubmitPlace } from "../outbox/matching.ts";
 import type { SubmissionRecord } from "../outbox/record.ts";
 import { holds, unlandedCommits } from "./holdings.ts";
@@ -86,7 +87,11 @@ export async function adopt(
   const tasks = store.list().filter((task) => isInQueue(task, place));
   for (const { candidate, ticket, reason, files, keys = [], original, includes, urgent } of all) {
     const record = records.findLast((one) => one.candidate === candidate);
-    const attempt = { ticket, candidate, reason, files, replaces: original, seen: reason !== null };
+    const attempt = {
+      ...{ ticket, candidate, reason, files, replaces: original, seen: reason !== null },
+      // A note does not say who has cancelled its ticket.
+      ...(reason === REASONS.cancelled && { isRevivable: true }),
+    };
     const covers = ({ commits, tickets }: Task): boolean =>
       commits.includes(candidate) || tickets.some((one) => one.candidate === candidate);
     if (isOnBranch(attempt) || tasks.some(covers)) continue;
