@@ -7,6 +7,7 @@ import { readIndex } from "../../../git/index/index-file.ts";
 import type { IndexEntry } from "../../../git/index/index-format.ts";
 import { serializeIndex } from "../../../git/index/index-write.ts";
 import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { configuredHooks } from "../../../git/transport/file/configured-hooks.ts";
 import { hasHookFile } from "../../../git/transport/file/hook-files.ts";
@@ -15,6 +16,8 @@ import { isReadOnly } from "../../../platform/fs/read-only.ts";
 import { removeFile } from "../../../platform/fs/remove-file.ts";
 import { removeAbandoned, temporaryPath } from "../../../platform/fs/temporary.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
+import { authorVariables, gitVariables, type Variables } from "./hook-environment.ts";
+import { identityLine } from "./identity.ts";
 
 export interface HookOptions {
   readonly signal?: AbortSignal | undefined;
@@ -61,7 +64,7 @@ function hintFor(hook: string, repository: Repository): string | undefined {
 }
 
 interface HookCall {
-  readonly env?: Readonly<Record<string, string>>;
+  readonly env?: Variables;
   readonly input?: string;
   /** What the error says if the hook fails. Without it, the exit status is ignored. */
   readonly failure?: { readonly effect: string; readonly hint: string | undefined };
@@ -89,7 +92,7 @@ async function runHook(
     const decoder = new TextDecoder();
     const { exit, killedBy, tail } = await runCommand([command, ...args.map(shellWord)].join(" "), {
       cwd: repository.workTree ?? repository.gitDir,
-      env: { GIT_INDEX_FILE: undefined, GIT_EDITOR: ":", ...env },
+      env: { GIT_INDEX_FILE: undefined, GIT_EDITOR: ":", ...gitVariables(repository.workTree), ...env },
       timeoutMs: Infinity,
       ...(input && { input: new TextEncoder().encode(input) }),
       ...(signal && { signal }),
@@ -108,8 +111,12 @@ async function runHook(
 /** The methods throw `hook-failed`. */
 export interface SubmitHooks {
   readonly hasPushHook: boolean;
-  /** Runs `commit-msg`, and ignores its edits. @param scratch holds the message if the clone is read-only */
-  checkTitle(message: string, scratch: string): Promise<void>;
+  /**
+   * Runs `commit-msg`, and ignores its edits.
+   * @param author the line of the submitted commit
+   * @param scratch holds the message if the clone is read-only
+   */
+  checkTitle(message: string, author: string, scratch: string): Promise<void>;
   /** Runs `pre-push`. @param update the local ref and commit, and the remote ones */
   checkPush(remote: string, url: string, update: readonly string[]): Promise<void>;
 }
@@ -119,25 +126,25 @@ export function submitHooks(repository: Repository, options: HookOptions): Submi
   const effect = "Nothing was submitted.";
   return {
     hasPushHook: commandsFor(repository, "pre-push").length > 0,
-    async checkTitle(message, scratch) {
+    async checkTitle(message, author, scratch) {
       if (commandsFor(repository, "commit-msg").length === 0) return;
       const file = join(isReadOnly(gitDir) ? scratch : gitDir, "COMMIT_EDITMSG");
       writingTo(file, () => fs.writeFileSync(file, message));
       const hint = "Repeat the command with a --title that the hook accepts.";
-      await runHook(repository, "commit-msg", [file], { ...options, failure: { effect, hint } });
+      await runHook(repository, "commit-msg", [file], { ...options, env: authorVariables(author), failure: { effect, hint } });
     },
     async checkPush(remote, url, update) {
       const amend = spell("commit", { amend: true });
       const hint =
         `Fix what the hook reports, and repeat the command. Earlier commits are pushed too, so take private content out of the commit that has it. For the last one, run ${amend}`;
-      const detach =
-        "\nOnly if the hook forbids every push from this branch, first run: git switch --detach";
+      const newBranch =
+        "\nOnly if the hook objects to the branch, first create one with a NAME that it accepts: git switch -c NAME";
       await runHook(repository, "pre-push", [remote, url], {
         ...options,
         // agentq uploads the content of Git LFS itself, with its own login, and only once the origin can be reached.
         env: { AGENTQ: "1", GIT_LFS_SKIP_PUSH: "1" },
         input: `${update.join(" ")}\n`,
-        failure: { effect, hint: repository.head().branch === null ? hint : hint + detach },
+        failure: { effect, hint: hint + newBranch },
       });
     },
   };
@@ -145,14 +152,15 @@ export function submitHooks(repository: Repository, options: HookOptions): Submi
 
 export function commitHooks(
   repository: Repository,
-  { signal, onOutput }: HookOptions,
+  { signal, onOutput, amend }: HookOptions & { readonly amend?: boolean | undefined },
 ): CommitHooks {
-  const { gitDir, objects } = repository;
-  const run = (name: string, args: readonly string[], index: string): Promise<void> =>
+  const { gitDir, config, objects } = repository;
+  const authorOf = (commit: string): string => parseCommit(objects.read(commit).data, commit).author;
+  const run = (name: string, args: readonly string[], env: Variables): Promise<void> =>
     runHook(repository, name, args, {
       signal,
       onOutput,
-      env: { GIT_INDEX_FILE: index },
+      env,
       failure: { effect: "Nothing was committed.", hint: hintFor(name, repository) },
     });
 
@@ -162,16 +170,18 @@ export function commitHooks(
       removeAbandoned(gitDir, [INDEX_PREFIX]);
       const index = temporaryPath(gitDir, INDEX_PREFIX);
       const file = join(gitDir, "COMMIT_EDITMSG");
+      const author = amend ? authorOf(repository.head().oid!) : identityLine(config, "author");
+      const env = { ...authorVariables(author), GIT_INDEX_FILE: index };
       try {
         writingTo(
           index,
           () =>
             fs.writeFileSync(index, serializeIndex({ entries, cacheTree: null }, objects.format)),
         );
-        await run("pre-commit", [], index);
+        await run("pre-commit", [], env);
         writingTo(file, () => fs.writeFileSync(file, message));
-        await run("prepare-commit-msg", [file, ...source], index);
-        await run("commit-msg", [file], index);
+        await run("prepare-commit-msg", [file, ...source], env);
+        await run("commit-msg", [file], env);
         return {
           entries: readIndex(index, objects).entries.filter((entry) => !entry.intentToAdd),
           message: writingTo(file, () => fs.readFileSync(file, "utf8")),
@@ -181,10 +191,11 @@ export function commitHooks(
       }
     },
     async after(commit, amended) {
-      await runHook(repository, "post-commit", [], { signal, onOutput });
+      const call = { signal, onOutput, env: authorVariables(authorOf(commit)) };
+      await runHook(repository, "post-commit", [], call);
       if (amended !== null) {
         const input = `${amended} ${commit}\n`;
-        await runHook(repository, "post-rewrite", ["amend"], { signal, onOutput, input });
+        await runHook(repository, "post-rewrite", ["amend"], { ...call, input });
       }
     },
   };

@@ -2,10 +2,11 @@
 import { orElse } from "../../../../errors.ts";
 import { mergeBases } from "../../../../git/history/history.ts";
 import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import type { Repository } from "../../../../git/repository/repository.ts";
 import { isInQueue } from "../../../clone/tasks/task.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { submitHooks } from "../../../clone/working-copy/hooks.ts";
-import { queueNames } from "../../../queue/chain/names.ts";
+import { lastSeenHead } from "../../../clone/working-copy/last-seen-default.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { ownRecords, upstreamOf } from "../admit/clone-view.ts";
 import type { Admission } from "../admit/types.ts";
@@ -29,9 +30,11 @@ export async function passHooks(
   const hooks = submitHooks(clone, { signal, onOutput: progress.stream });
   if (options.title) {
     // The hook may demand a trailer, such as a sign-off.
-    const message = commitMessage(parseCommit(objects.read(candidate).data, candidate));
+    const commit = parseCommit(objects.read(candidate).data, candidate);
+    const message = commitMessage(commit);
     const paragraphs = [options.title, body, message.replace(/^.*/, "").trim()];
-    await hooks.checkTitle(`${paragraphs.filter(Boolean).join("\n\n")}\n`, stateDirectory);
+    const text = `${paragraphs.filter(Boolean).join("\n\n")}\n`;
+    await hooks.checkTitle(text, commit.author, stateDirectory);
   }
 
   async function needsPushHook(): Promise<boolean> {
@@ -45,7 +48,7 @@ export async function passHooks(
       (await ownRecords(admission, { candidate })).length === 0;
   }
   if (await needsPushHook()) {
-    // The queue's ref holds tickets. A hook finds the new commits by this value, so it is where they leave the branch.
+    // A hook finds the new commits by this value, so it is where they leave the branch.
     const upstream = upstreamOf(admission);
     const base = upstream && orElse(upstream, () => mergeBases(objects, upstream, candidate)[0]);
     const head = clone.head();
@@ -55,9 +58,23 @@ export async function passHooks(
     await hooks.checkPush(remote, place.url, [
       head.oid === candidate ? local ?? "HEAD" : candidate,
       candidate,
-      queueNames(context.namespace, target).queue,
+      // It names no branch, so it passes hooks that protect one, and those that judge only the names of branches.
+      await ownBranch(clone, remote, target) ?? `${context.namespace}/queue`,
       base ?? "0".repeat(candidate.length),
     ]);
   }
   tries.hasPassedHooks = true;
+}
+
+/** The ref that `git push` would update. Null if HEAD is detached, or if that is a branch on which work lands. */
+async function ownBranch(clone: Repository, remote: string, target: string): Promise<string | null> {
+  const { branch } = clone.head();
+  if (branch === null) return null;
+  const { config, workTree, gitDir } = clone;
+  const upstream = config.get(`branch.${branch.replace("refs/heads/", "")}.merge`);
+  const pushed = config.get("push.default") === "upstream" ? upstream ?? branch : branch;
+  const { installedTarget } = await import("../../../setup/init/hook/examine.ts");
+  const guarded = installedTarget(clone, workTree ?? gitDir)?.branch;
+  const shared = [target, lastSeenHead(clone, remote), guarded];
+  return shared.some((name) => name && pushed === `refs/heads/${name}`) ? null : pushed;
 }
