@@ -27,6 +27,7 @@ const bun = (globalThis as unknown as {
 
 const eventWith = (bytes: number): Uint8Array =>
   new TextEncoder().encode(JSON.stringify({
+    session_id: "bench",
     hook_event_name: "PostToolUse",
     cwd: dir,
     tool_response: 'a line of "output"\n'.repeat(bytes / 22),

@@ -12,50 +12,70 @@ import type { Flags } from "../args/spec.ts";
 import type { Context } from "../context.ts";
 import { tellModel, wakeModel } from "../hook/answer.ts";
 import { hookCall } from "../hook/entry.ts";
+import type { HookEvent } from "../hook/event.ts";
+import { visit } from "../hook/visit.ts";
 import { escapeLine } from "../output/escape.ts";
 
 const WATCH_MS = 500;
 
 export async function run(
   context: Context,
-  args: readonly string[],
+  _args: readonly string[],
   flags: Flags,
 ): Promise<number> {
   const { event } = hookCall;
   if (event === undefined) return await changeSettings(context, flags);
-  if (event.isStop && flags.wait !== undefined) {
-    const { command } = await import("../client-command.ts");
+  const { signal } = context;
+  if (event.isFinished && flags.wait !== undefined) {
     const { holdStop } = await import("../hook/wait.ts");
-    return await command(
-      (run) => holdStop(run, event, Number(flags.wait)).then(() => 0),
-      "no check output",
-    ).run(context, args, flags);
+    await holdStop(event, Number(flags.wait), signal);
+    return 0;
   }
-  const { NO_PROMPTS, tellNews } = await loadNotices();
-  Object.assign(process.env, NO_PROMPTS);
-  if (flags.wake) await watch(context, event.gitDir);
-  else await tellNews(context.settings, context.repositoryOrNull, (text) => tellModel(event, text));
+  Object.assign(process.env, (await loadNotices()).NO_PROMPTS);
+  if (flags.wake) hookCall.wakes = await watch(event, signal);
+  else await tellFirstNews(event, signal, (text) => tellModel(event, text));
   return 0;
 }
 
-/** It never runs `wait`, which updates files while the agent's next turn may be editing them. */
-async function watch(
-  { settings, repositoryOrNull, signal }: Context,
-  gitDir: string,
-): Promise<void> {
-  const [{ tellNews }, { WAKE_SECONDS }] = [await loadNotices(), await loadPrograms()];
-  const deadline = systemClock.monotonic() + WAKE_SECONDS * 1000;
-  function wake(text: string): void {
-    wakeModel(text);
-    hookCall.wakes = true;
+/** A program takes one answer, so the news of further worktrees waits for the next call. @returns whether there was any */
+async function tellFirstNews(
+  event: HookEvent,
+  signal: AbortSignal,
+  say: (text: string) => void,
+): Promise<boolean> {
+  const { tellNews } = await loadNotices();
+  let hasTold = false;
+  function tell(text: string): void {
+    say(text);
+    hasTold = true;
   }
+  for (const worktree of event.worktrees.filter(({ gitDir }) => isDue(gitDir))) {
+    // A broken clone must not silence the others.
+    await visit(
+      event,
+      worktree,
+      signal,
+      ({ settings, repositoryOrNull }) => tellNews(settings, repositoryOrNull, tell),
+    ).catch(() => {});
+    if (hasTold) break;
+  }
+  return hasTold;
+}
+
+/**
+ * It never runs `wait`, which updates files while the agent's next turn may be editing them.
+ * @returns whether the model is to be woken
+ */
+async function watch(event: HookEvent, signal: AbortSignal): Promise<boolean> {
+  const { WAKE_SECONDS } = await loadPrograms();
+  const deadline = systemClock.monotonic() + WAKE_SECONDS * 1000;
   // Another call removes the file for a moment when it renews it.
   for (let misses = 0; misses < 2 && systemClock.monotonic() < deadline;) {
-    if (isDue(gitDir)) await tellNews(settings, repositoryOrNull, wake);
-    if (hookCall.wakes) return;
-    misses = dueTime(gitDir) === undefined ? misses + 1 : 0;
+    if (await tellFirstNews(event, signal, wakeModel)) return true;
+    misses = event.worktrees.every(({ gitDir }) => dueTime(gitDir) === undefined) ? misses + 1 : 0;
     await systemClock.sleep(WATCH_MS, signal);
   }
+  return false;
 }
 
 async function changeSettings(context: Context, flags: Flags): Promise<number> {

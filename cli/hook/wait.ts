@@ -7,53 +7,93 @@ import type { WaitDocument } from "../../src/landing/client/commands/schemas.ts"
 import { REASONS } from "../../src/landing/client/commands/presentation.ts";
 import { systemClock } from "../../src/platform/clock.ts";
 import { expectMuchWork } from "../../src/platform/jit.ts";
-import type { Run } from "../client-command.ts";
+import type { Flags } from "../args/spec.ts";
+import { command, type Run } from "../client-command.ts";
+import type { Context } from "../context.ts";
 import { toAgentqError } from "../output/errors.ts";
 import { unconfirmedLines } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
 import { tellModel, warnUser } from "./answer.ts";
 import type { HookEvent } from "./event.ts";
+import { unfollow } from "./followed.ts";
+import { visit } from "./visit.ts";
 
 /** How often a session is sent back for the same complaint. */
 const MAX_COMPLAINTS = 3;
 
 type Need = "nothing" | "agent" | "approval" | "time";
 
-export async function holdStop(run: Run, event: HookEvent, seconds: number): Promise<void> {
+export async function holdStop(
+  event: HookEvent,
+  seconds: number,
+  signal: AbortSignal,
+): Promise<void> {
   expectMuchWork();
-  let complaints: string | undefined;
-  try {
-    complaints = join(run.context.stateDirectory, "complaints", hash("sha256", event.session));
-    const document = await waitUntilNeeded(run, seconds);
+  const deadline = systemClock.monotonic() + seconds * 1000;
+  const warnings: string[] = [];
+  const complaintFiles: string[] = [];
+
+  /** @returns what the agent is sent back with, if anything */
+  async function examine(context: Context, flags: Flags, workTree: string): Promise<string | null> {
+    const complaints = join(
+      context.stateDirectory,
+      "complaints",
+      hash("sha256", `${event.session} ${workTree}`),
+    );
+    complaintFiles.push(complaints);
+    const document = await waitIn(context, flags, deadline);
     const need = needOf(document);
-    if (need === "approval") warnUser(event, "The work has not landed, because it needs approval.");
-    else if (need !== "nothing") {
-      if (countComplaint(complaints, document) <= MAX_COMPLAINTS) {
-        return tellModel(event, withoutCredentials(describe(document)));
-      }
-      const advice = `To see it, run ${spell("wait")} in ${event.workTree}`;
-      warnUser(event, `The agent has stopped with work that has not landed. ${advice}`);
+    if (need === "nothing") unfollow(event.session, workTree);
+    else if (need === "approval") {
+      warnings.push("The work has not landed, because it needs approval.");
+    } else if (countComplaint(complaints, document) <= MAX_COMPLAINTS) {
+      return describe(document, workTree === event.current?.workTree ? null : workTree);
+    } else {
+      const advice = `To see it, run ${spell("wait", { repo: null })} in ${workTree}`;
+      warnings.push(`The agent has stopped with work that has not landed. ${advice}`);
     }
-  } catch (thrown) {
-    const { code, message } = toAgentqError(thrown);
-    const cause = withoutCredentials(`${code}: ${message}`);
-    warnUser(event, `agentq cannot tell whether the work has landed. ${cause}`);
+    return null;
   }
+
+  for (const worktree of event.worktrees) {
+    try {
+      const complaint = await visit(
+        event,
+        worktree,
+        signal,
+        (context, flags) => examine(context, flags, worktree.workTree),
+      );
+      if (complaint !== null) return tellModel(event, withoutCredentials(complaint));
+    } catch (thrown) {
+      const { code, message } = toAgentqError(thrown);
+      const cause = withoutCredentials(`${code}: ${message}`);
+      warnings.push(`agentq cannot tell whether the work has landed. ${cause}`);
+    }
+    if (signal.aborted) break;
+  }
+  if (warnings.length > 0) warnUser(event, [...new Set(warnings)].join("\n"));
   // The session's next turn begins afresh.
-  if (complaints && fs.existsSync(complaints)) fs.rmSync(complaints);
+  for (const path of complaintFiles) if (fs.existsSync(path)) fs.rmSync(path);
+}
+
+async function waitIn(context: Context, flags: Flags, deadline: number): Promise<WaitDocument> {
+  let document: WaitDocument;
+  await command(async (run) => {
+    document = await waitUntilNeeded(run, deadline);
+    return 0;
+  }, "no check output").run(context, [], flags);
+  return document!;
 }
 
 /** `wait` may return early with a warning. It is repeated until the time is up, unless it offers to repair a failure. */
 async function waitUntilNeeded(
   { client, context, options }: Run,
-  seconds: number,
+  deadline: number,
 ): Promise<WaitDocument> {
-  const { wait: _, ...landerOptions } = options as { wait?: number };
-  const deadline = systemClock.monotonic() + seconds * 1000;
   for (;;) {
     // Hints repeat this option, so it is a whole number.
     const waitTimeout = Math.max(1, Math.ceil((deadline - systemClock.monotonic()) / 1000));
-    const document = await client.wait({ ...landerOptions, waitTimeout });
+    const document = await client.wait({ ...options, waitTimeout });
     const need = needOf(document);
     const isFailing = document.results.some(({ unconfirmedFailure: failure }) =>
       failure && failure.first === failure.last
@@ -90,9 +130,11 @@ function countComplaint(path: string, { outcome, open, unsubmitted }: WaitDocume
   return fs.readFileSync(path, "utf8").split("\n").filter((one) => one === line).length;
 }
 
-function describe(document: WaitDocument): string {
+/** @param elsewhere the worktree, if the agent is not in it */
+function describe(document: WaitDocument, elsewhere: string | null): string {
   return [
     `Your work has not landed. Go on until ${spell("wait")} exits 0.`,
+    elsewhere && `The work is in ${elsewhere}, so run the commands below there.`,
     ...failuresIn(document).flatMap((result) => [
       `Task ${result.number ?? result.ticket} (${result.title}): ${result.reason}`,
       result.report,

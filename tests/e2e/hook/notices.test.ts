@@ -84,7 +84,7 @@ scenario("each program gets its own format, and other events take nothing", asyn
   await refuse(ada, bot);
   const record = join(ada.dir, ".git/agentq-tasks/t1.json");
   const untold = fs.readFileSync(record);
-  const cursor = { cursor_version: "2", cwd: undefined, workspace_roots: [tempDir(), ada.dir] };
+  const cursor = { cursor_version: "2", cwd: undefined, workspace_roots: [ada.dir] };
   const added = (name) => ({
     hookSpecificOutput: { hookEventName: name, additionalContext: REFUSAL },
   });
@@ -100,6 +100,13 @@ scenario("each program gets its own format, and other events take nothing", asyn
       ["PostToolUse", { cwd: join(ada.dir, "removed") }, null],
       ["PostToolUse", { cwd: bot.dir }, null],
       ["Stop", { background_tasks: [{ type: "subagent", status: "running" }] }, null],
+      ["Stop", { background_tasks: [{ type: "workflow", status: "running" }] }, null],
+      ["Stop", { background_tasks: [{ type: "teammate", status: "running" }] }, {
+        decision: "block",
+        reason: REFUSAL,
+      }],
+      ["Stop", { permission_mode: "plan" }, null],
+      ["PostToolUse", { permission_mode: "plan" }, null],
     ]
   ) {
     fs.writeFileSync(record, untold);
@@ -128,6 +135,37 @@ scenario("a worktree hears only of its own tasks, and so does its subagent", asy
     await notice(linked, { agent_id: "a1b2", cwd: join(linked.dir, "vendor") }),
     REFUSAL,
   );
+});
+
+scenario("a session hears from the worktrees in which it has worked, and no others", async () => {
+  const { ada, bot } = team();
+  await refuse(ada, bot);
+  write(ada.dir, ".git/info/exclude", "notes\n");
+  const record = join(ada.dir, ".git/agentq-tasks/t1.json");
+  const untold = fs.readFileSync(record);
+  const expected = REFUSAL.replace("reopen 0", `reopen 0 --repo ${ada.dir}`);
+  const cwd = tempDir();
+  const shell = (command) => ({ tool_name: "Bash", tool_input: { command } });
+  const edit = (path) => ({ tool_name: "Edit", tool_input: { file_path: join(ada.dir, path) } });
+  const rows = [
+    [shell(`cd ${ada.dir} && agentq status`), undefined],
+    [edit("notes"), undefined],
+    [edit(".git/config"), undefined],
+    [{ ...edit("broken"), agent_id: "a1b2" }, undefined],
+    [{ tool_calls: [shell("ls"), edit("broken")] }, expected],
+    [shell(`cd ${ada.dir} && agentq submit`), expected],
+  ];
+  for (const [index, [call, answer]] of rows.entries()) {
+    const session = { session_id: `session-${index}`, cwd };
+    fs.writeFileSync(record, untold);
+    fs.rmSync(duePath(ada), { force: true });
+    assert.equal(await hook(ada, { ...session, ...call }), null);
+    fs.writeFileSync(duePath(ada), "");
+    makeDue(ada);
+    assert.equal(await notice(ada, session), answer, JSON.stringify(call));
+  }
+  const words = /`agentq (.*?)`/.exec(expected)[1].split(" ");
+  assert.equal((await run(ada, words, { cwd })).status, 0);
 });
 
 scenario("neither an outage nor a call whose program has gone loses a notice", async () => {

@@ -53,13 +53,49 @@ scenario("nothing that the hook lacks traps the agent", async () => {
   assert.deepEqual(await stop(ada, { cwd: `${ada.home}/other` }), {});
 });
 
-scenario("the hook looks past a nested repository, and waits only for a subagent", async () => {
+scenario("the hook looks past a nested repository, and waits only for other agents", async () => {
   const { ada } = makeProject();
   await ada("touch broken; agentq submit -m Build --no-wait; git init -q vendor/lib");
   assert.match((await stop(ada, { cwd: `${ada.dir}/vendor/lib` })).reason, /The build is broken/);
   const tasks = [{ type: "shell", status: "running" }, { type: "subagent", status: "completed" }];
   assert.equal((await stop(ada, { tasks })).decision, "block");
-  assert.deepEqual(await stop(ada, { tasks: [{ type: "subagent", status: "running" }] }), {});
+  await ada("touch unfinished");
+  for (const type of ["subagent", "workflow", "teammate"]) {
+    assert.deepEqual(await stop(ada, { tasks: [{ type, status: "running" }] }), {}, type);
+  }
+});
+
+const send = (user, event) => user(`cd /; echo '${JSON.stringify(event)}' | agentq hook --wait 60`);
+
+scenario(
+  "a stop is held for another worktree until the session's work there has landed",
+  async () => {
+    const { ada } = makeProject();
+    const command = "cd ../work && touch broken && agentq submit -m Build --no-wait";
+    await ada(`git worktree add -q -b work ../work origin/main; ${command}`);
+    const call = { tool_name: "Bash", tool_input: { command } };
+    await send(ada, { hook_event_name: "PostToolUse", session_id: "one", cwd: ada.dir, ...call });
+    assert.deepEqual(await stop(ada, { session: "two" }), {});
+    const { reason } = await stop(ada);
+    assert.match(reason, /The build is broken/);
+    await ada(/^Next, run (.*)/m.exec(reason)[1]);
+    await ada("cd ../work; mv broken mended; agentq submit --no-wait");
+    assert.deepEqual(await stop(ada), {});
+    await ada("touch ../work/of-the-owner");
+    assert.deepEqual(await stop(ada), {});
+  },
+);
+
+scenario("each root of Cursor is served, also after an error in another", async () => {
+  const { origin, ada } = makeProject();
+  const other = makeProject().ada;
+  await ada("touch one; agentq submit -m One --no-wait");
+  fs.renameSync(origin, `${origin}.away`);
+  await other("touch edit");
+  const cursor = { hook_event_name: "stop", cursor_version: "3", conversation_id: "one" };
+  const answer = await send(ada, { ...cursor, workspace_roots: [ada.home, ada.dir, other.dir] });
+  await ada(/none of it should land, run (.*)/.exec(JSON.parse(answer).followup_message)[1]);
+  assert.ok(!fs.existsSync(`${other.dir}/edit`));
 });
 
 scenario("the hook does not move from a removed worktree to the one around it", async () => {

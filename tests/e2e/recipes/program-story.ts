@@ -73,6 +73,15 @@ async function wake() {
   await until("the model to be woken", () => model.isDone);
 }
 
+/** The task is still waiting when the only prompt has been answered. */
+async function singlePrompt() {
+  const { ada } = makeProject();
+  await ada("touch feature; agentq submit -m Feature --no-wait");
+  await ada("agentq hook --install claude --wake");
+  connect(ada, await serveModel(program.dialect, async function* () {}));
+  assert.match(await ada('timeout 120 claude -p "Fix the parser" </dev/null'), /Done/);
+}
+
 async function review() {
   const { origin, ada, bot } = makeProject({ settings: { review: ["*"] } });
   const requests = [];
@@ -102,5 +111,5 @@ async function review() {
   assert.ok(!JSON.stringify(requests).includes("own notes"), "the patch has attached a file");
 }
 
-await { review, wake, "stop-hook": stopHook }[recipe]();
+await { review, wake, "single-prompt": singlePrompt, "stop-hook": stopHook }[recipe]();
 process.exit(0);

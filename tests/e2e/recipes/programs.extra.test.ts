@@ -31,6 +31,8 @@ for (const name of ["Claude Code", "Codex"]) {
 
 scenario("a refusal wakes an idle Claude Code", () => play("Claude Code", "wake"));
 
+scenario("--wake lets claude -p exit", () => play("Claude Code", "single-prompt"));
+
 scenario(
   "Claude Code reviews a change as data, without tools",
   () => play("Claude Code", "review"),

@@ -23,7 +23,7 @@ test("pre-push gets git's arguments, and a rejection neither publishes nor withd
     await ada("cd sub; agentq submit --no-wait");
     const head = git(ada.dir, "rev-parse", "HEAD");
     assert.deepEqual(calls(ada), [
-      `1 origin ${server.url}/origin.git Makefile HEAD ${head} refs/weave/main/queue ${base}`,
+      `1 origin ${server.url}/origin.git Makefile HEAD ${head} refs/weave/queue ${base}`,
     ]);
     const refs = git(origin, "for-each-ref");
     await ada("echo private > one; git commit -qa --amend --no-edit");
@@ -69,11 +69,42 @@ test("the advice of doctor and of a rejection gets past a hook", () =>
     assert.deepEqual(files(), ["one", "two"]);
   }));
 
-test("pre-push sees the name of a task's branch", () =>
+test("pre-push sees a task's branch as git shows it", () =>
   withWorld(async ({ ada }) => {
-    hook(ada, ".git/hooks/pre-push", RECORD);
-    await ada("git switch -qc feat/one; save One one; agentq submit --no-wait");
-    assert.match(calls(ada)[0], / Makefile refs\/heads\/feat\/one /);
+    const record = 'read -r from new to _; echo "$* $from $new $to $GIT_PREFIX $GIT_EXEC_PATH"';
+    hook(ada, ".git/hooks/pre-push", `${record} >> ~/calls`);
+    await ada(`git switch -qc feat/one origin/main; mkdir sub; cd sub; save One one
+      git push --dry-run origin feat/one; agentq submit --no-wait`);
+    const [ofGit, ofSubmit] = calls(ada);
+    assert.match(ofGit, / refs\/heads\/feat\/one sub\/ /);
+    assert.equal(ofSubmit, ofGit);
+  }));
+
+test("pre-push sees no branch on which work lands", () =>
+  withWorld(async ({ ada }) => {
+    await ada("git push origin main:release; git remote set-head origin main");
+    hook(ada, ".git/hooks/pre-push", "! grep -E 'refs/heads/\\S+ \\w+$|weave/main'");
+    await ada("save One one; agentq submit --no-wait --branch release");
+    await ada(`git config push.default upstream; git switch -qc job origin/main
+      save Two two; agentq submit --no-wait`);
+    await ada("git switch -q --detach; save Three three; agentq submit --no-wait");
+    await ada("git switch -qc own; save Four four; agentq submit --no-wait", 1);
+  }));
+
+test("the commit hooks get the variables that git gives them", () =>
+  withWorld(async ({ ada }) => {
+    const variables = "$GIT_AUTHOR_NAME $GIT_AUTHOR_EMAIL $GIT_AUTHOR_DATE $GIT_PREFIX";
+    for (const name of ["pre-commit", "commit-msg", "post-commit"]) {
+      hook(ada, `.git/hooks/${name}`, `echo "${variables} $GIT_EXEC_PATH \${PATH%%:*}" >> ~/calls`);
+    }
+    for (const program of ["git", "agentq"]) {
+      await ada(`mkdir -p sub; cd sub; touch ${program}; git add .
+        GIT_AUTHOR_NAME=Zoë GIT_AUTHOR_DATE='1700000000 +0100' ${program} commit -m One
+        ${program} commit --amend -m Two`);
+    }
+    await ada("cd sub; agentq submit --no-wait --title Three");
+    assert.match(calls(ada)[0], /^Zoë \S+ @1700000000 \+0100 sub\/ /);
+    assert.deepEqual(calls(ada), Array(13).fill(calls(ada)[0]));
   }));
 
 test("a hook that fails on the work tree does not hold up a revert", () =>

@@ -92,7 +92,12 @@ async function runHook(
     const decoder = new TextDecoder();
     const { exit, killedBy, tail } = await runCommand([command, ...args.map(shellWord)].join(" "), {
       cwd: repository.workTree ?? repository.gitDir,
-      env: { GIT_INDEX_FILE: undefined, GIT_EDITOR: ":", ...gitVariables(repository.workTree), ...env },
+      env: {
+        GIT_INDEX_FILE: undefined,
+        GIT_EDITOR: ":",
+        ...gitVariables(repository.workTree),
+        ...env,
+      },
       timeoutMs: Infinity,
       ...(input && { input: new TextEncoder().encode(input) }),
       ...(signal && { signal }),
@@ -131,7 +136,11 @@ export function submitHooks(repository: Repository, options: HookOptions): Submi
       const file = join(isReadOnly(gitDir) ? scratch : gitDir, "COMMIT_EDITMSG");
       writingTo(file, () => fs.writeFileSync(file, message));
       const hint = "Repeat the command with a --title that the hook accepts.";
-      await runHook(repository, "commit-msg", [file], { ...options, env: authorVariables(author), failure: { effect, hint } });
+      await runHook(repository, "commit-msg", [file], {
+        ...options,
+        env: authorVariables(author),
+        failure: { effect, hint },
+      });
     },
     async checkPush(remote, url, update) {
       const amend = spell("commit", { amend: true });
@@ -155,7 +164,8 @@ export function commitHooks(
   { signal, onOutput, amend }: HookOptions & { readonly amend?: boolean | undefined },
 ): CommitHooks {
   const { gitDir, config, objects } = repository;
-  const authorOf = (commit: string): string => parseCommit(objects.read(commit).data, commit).author;
+  const authorOf = (commit: string): string =>
+    parseCommit(objects.read(commit).data, commit).author;
   const run = (name: string, args: readonly string[], env: Variables): Promise<void> =>
     runHook(repository, name, args, {
       signal,

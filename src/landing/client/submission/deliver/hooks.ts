@@ -67,7 +67,11 @@ export async function passHooks(
 }
 
 /** The ref that `git push` would update. Null if HEAD is detached, or if that is a branch on which work lands. */
-async function ownBranch(clone: Repository, remote: string, target: string): Promise<string | null> {
+async function ownBranch(
+  clone: Repository,
+  remote: string,
+  target: string,
+): Promise<string | null> {
   const { branch } = clone.head();
   if (branch === null) return null;
   const { config, workTree, gitDir } = clone;

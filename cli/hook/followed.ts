@@ -1,0 +1,84 @@
+/**
+ * The worktrees in which a session has worked. An event names only the folder that the program is in, and the agent may
+ * work in another. Each session has a file in `sessions/` of the state directory, with one path on each line.
+ */
+import fs from "node:fs";
+import { dirname, join, relative, resolve } from "node:path";
+import type { Activity } from "./tool-calls.ts";
+import { type Worktree, worktreeAround } from "./worktree.ts";
+
+/** Only the latest are followed, because each may cost a stop a look at its origin. */
+const MAX_WORKTREES = 8;
+const KEPT_MS = 30 * 24 * 3600_000;
+
+/** It is found without a clone's settings, because a session may be outside every clone. */
+function recordOf(session: string): string | null {
+  const { AGENTQ_STATE, XDG_STATE_HOME, HOME } = process.env;
+  const parent = XDG_STATE_HOME || HOME && join(HOME, ".local/state");
+  const state = AGENTQ_STATE || parent && join(parent, "agentq");
+  if (!state?.startsWith("/") || !/^[\w-]{1,200}$/.test(session)) return null;
+  return resolve(state, "sessions", session);
+}
+
+function readPaths(session: string): string[] {
+  const record = recordOf(session);
+  if (record === null || !fs.existsSync(record)) return [];
+  return [...new Set(fs.readFileSync(record, "utf8").split("\n").filter(Boolean))];
+}
+
+export function followedWorktrees(session: string): Worktree[] {
+  return readPaths(session).flatMap((path) => {
+    const worktree = worktreeAround(path);
+    return worktree?.workTree === path ? [worktree] : [];
+  }).slice(-MAX_WORKTREES);
+}
+
+/** @throws if the state directory cannot be written */
+export async function follow(session: string, { files, folders }: Activity): Promise<void> {
+  const record = recordOf(session);
+  if (record === null || files.length + folders.length === 0) return;
+  const known = new Set(readPaths(session));
+  const added = new Set(folders.flatMap((folder) => worktreeAround(folder)?.workTree ?? []));
+  for (const file of files) {
+    const top = worktreeAround(dirname(file))?.workTree;
+    if (top && !known.has(top) && !added.has(top) && await couldLand(top, file)) added.add(top);
+  }
+  const lines = [...added].filter((top) => !known.has(top)).map((top) => `${top}\n`);
+  if (lines.length === 0) return;
+  const { keepOutOfCommits } = await import("../../src/landing/setup/init/state-directory.ts");
+  const directory = dirname(record);
+  keepOutOfCommits(dirname(directory));
+  fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
+  fs.appendFileSync(record, lines.join(""));
+  removeOldRecords(directory);
+}
+
+/** After the session's work there has landed, the next edits may be somebody else's. */
+export function unfollow(session: string, workTree: string): void {
+  const paths = readPaths(session);
+  if (!paths.includes(workTree)) return;
+  const lines = paths.filter((path) => path !== workTree).map((path) => `${path}\n`);
+  fs.writeFileSync(recordOf(session)!, lines.join(""));
+}
+
+/** Agents keep notes and settings in ignored files of the main checkout, whose other edits are its owner's. */
+async function couldLand(top: string, file: string): Promise<boolean> {
+  const { openRepository } = await import("../../src/git/repository/repository.ts");
+  const { ignoredPaths } = await import("../../src/landing/checks/checkouts/ignored-paths.ts");
+  const { withoutLinks } = await import("../../src/platform/fs/directory.ts");
+  const path = relative(top, withoutLinks(file));
+  if (/^\.(\.|git)\//.test(path)) return false;
+  const repository = openRepository(top);
+  try {
+    return !ignoredPaths(repository, top)(path);
+  } finally {
+    repository.close();
+  }
+}
+
+function removeOldRecords(directory: string): void {
+  for (const name of fs.readdirSync(directory)) {
+    const path = join(directory, name);
+    if (Date.now() - fs.statSync(path).mtimeMs > KEPT_MS) fs.rmSync(path, { force: true });
+  }
+}
