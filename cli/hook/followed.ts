@@ -23,7 +23,11 @@ function recordOf(session: string): string | null {
 function readPaths(session: string): string[] {
   const record = recordOf(session);
   if (record === null || !fs.existsSync(record)) return [];
-  return [...new Set(fs.readFileSync(record, "utf8").split("\n").filter(Boolean))];
+  try {
+    return [...new Set(fs.readFileSync(record, "utf8").split("\n").filter(Boolean))];
+  } catch {
+    return [];
+  }
 }
 
 export function followedWorktrees(session: string): Worktree[] {

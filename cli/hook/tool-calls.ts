@@ -77,7 +77,11 @@ const textIn = (input: Fields, names: readonly string[]): string =>
 const pathFrom = (folder: string, path: string): string =>
   resolve(folder, path.replace(/^(~|\$HOME)(?=\/|$)/, () => process.env.HOME ?? "~"));
 
-/** Follows `cd` and `--repo`. It expands no variable other than `HOME`. */
+/**
+ * Follows `cd` and `--repo`, and expands no variable other than `HOME`.
+ * @param start Claude Code reports the folder in which the script has ended. So a `cd` that leads nowhere from there, or
+ *   only upwards, is taken as done.
+ */
 function foldersOfScript(script: string, start: string): string[] {
   const folders: string[] = [];
   const outerFolders: string[] = [];
@@ -88,9 +92,10 @@ function foldersOfScript(script: string, start: string): string[] {
       words.push(token.replace(QUOTED, "$1$2$3"));
       continue;
     }
-    if (words[0] === "cd") folder = pathFrom(folder, words[words[1] === "--" ? 2 : 1] ?? "~");
+    const target = words[words[1] === "--" ? 2 : 1] ?? "~";
+    const isDone = folder === start && /^(\.\.\/?)+$/.test(target);
+    if (words[0] === "cd" && !isDone) folder = pathFrom(folder, target);
     const repo = repoOfCommand(words);
-    // Claude Code reports the folder in which the script has ended, so a relative `cd` may lead nowhere from there.
     if (repo !== null) folders.push(pathFrom(existsSync(folder) ? folder : start, repo));
     if (token === "(") outerFolders.push(folder);
     if (token === ")") folder = outerFolders.pop() ?? folder;

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { resolve } from "node:path";
 import { scenario } from "../harness/scenario.ts";
+import { untilWaitersEnd } from "../harness/waiters.ts";
 import { makeProject, stop } from "../recipes/project.ts";
 
 const assertWarns = (answer) => assert.deepEqual(Object.keys(answer), ["systemMessage"]);
@@ -93,9 +94,12 @@ scenario("each root of Cursor is served, also after an error in another", async 
   fs.renameSync(origin, `${origin}.away`);
   await other("touch edit");
   const cursor = { hook_event_name: "stop", cursor_version: "3", conversation_id: "one" };
-  const answer = await send(ada, { ...cursor, workspace_roots: [ada.home, ada.dir, other.dir] });
-  await ada(/none of it should land, run (.*)/.exec(JSON.parse(answer).followup_message)[1]);
-  assert.ok(!fs.existsSync(`${other.dir}/edit`));
+  const event = { ...cursor, workspace_roots: [ada.home, ada.dir, other.dir] };
+  const { followup_message: message } = JSON.parse(await send(ada, event));
+  await ada(/scratch files and run (.*)/.exec(message)[1]);
+  assert.equal(await send(ada, event), "");
+  assert.match(await other("git ls-tree --name-only origin/main"), /edit/);
+  await untilWaitersEnd(ada.home);
 });
 
 scenario("the hook does not move from a removed worktree to the one around it", async () => {

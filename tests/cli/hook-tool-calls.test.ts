@@ -4,8 +4,8 @@ import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { activityOf, mayHaveActivity } from "../../../cli/hook/tool-calls.ts";
-import { tempDir } from "../../helpers/git.ts";
+import { activityOf, mayHaveActivity } from "../../cli/hook/tool-calls.ts";
+import { tempDir } from "../helpers/git.ts";
 
 const top = tempDir();
 const [here, other, spaced] = ["here", "other", "a b"].map((name) => join(top, name));
@@ -30,6 +30,7 @@ test("a script counts where it changes a task", () => {
       ['cd "../a b"\nagentq reopen 3', spaced],
       ["(cd ../a\\ b; agentq start); agentq commit -m One", spaced, here],
       ["agentq --repo ../other submit; /bin/agentq submit --repo='../a b'", other, spaced],
+      ["cd .. && agentq submit", here],
       ["cd here && agentq submit", here],
       ['cd ../other; cd "$WORK"; agentq submit', here],
       ["cd ../other && git log && agentq status && agentq submit --help"],
