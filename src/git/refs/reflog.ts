@@ -1,10 +1,11 @@
 /** Reads the reflog of HEAD or of a branch, and has the parts that its writers share. */
-import { readFileSync } from "node:fs";
+import { readFileSync, statSync } from "node:fs";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import type { Oid } from "../types.ts";
 import { checkRefName, isPerWorktreeRef } from "./ref-name.ts";
 import type { RefDirectories } from "./refs.ts";
-import { readTableLog } from "./reftable/read.ts";
+import { readTableLog, stackOf } from "./reftable/read.ts";
+import { readStack } from "./reftable/stack.ts";
 import { isZeroOid, OID_PATTERN } from "../objects/object-format.ts";
 import type { GitConfig } from "../config/config.ts";
 
@@ -18,6 +19,9 @@ export interface ReflogEntry {
   readonly message: string;
 }
 
+/** `savedReflog` stands in for that of HEAD, for work on behalf of another worktree. */
+export type ReflogOwner = RefDirectories & { readonly savedReflog?: readonly ReflogEntry[] };
+
 export const reflogPath = (dirs: RefDirectories, name: string): string =>
   `${isPerWorktreeRef(name) ? dirs.gitDir : dirs.commonDir}/logs/${name}`;
 
@@ -28,13 +32,9 @@ const LINE = new RegExp(
 
 /**
  * The entries of `HEAD` or a full ref name, newest first. A ref without a reflog has none. Damaged lines are skipped.
- * `savedReflog` stands in for that of HEAD, for work on behalf of another worktree.
  * @throws `ref-name-invalid`, `io-error`
  */
-export function readReflog(
-  dirs: RefDirectories & { readonly savedReflog?: readonly ReflogEntry[] },
-  name = "HEAD",
-): ReflogEntry[] {
+export function readReflog(dirs: ReflogOwner, name = "HEAD"): ReflogEntry[] {
   if (name !== "HEAD") checkRefName(name);
   else if (dirs.savedReflog) return [...dirs.savedReflog];
   if (dirs.refStorage === "reftable") return readTableLog(dirs, name);
@@ -43,6 +43,21 @@ export function readReflog(
     if (oid === undefined) return [];
     return { old: isZeroOid(old) ? null : old!, new: oid, seconds: Number(seconds), message };
   });
+}
+
+/** A value that changes whenever the reflog does. Null if there is none, as for a missing or a saved one. */
+export function reflogVersion(dirs: ReflogOwner, name: string): string | null {
+  if (name === "HEAD" && dirs.savedReflog) return null;
+  if (dirs.refStorage === "reftable") {
+    return readStack(stackOf(dirs, name), (stack) => stack.map((table) => table.name).join());
+  }
+  try {
+    const file = statSync(reflogPath(dirs, name), { throwIfNoEntry: false });
+    return file ? `${file.ino} ${file.size} ${file.ctimeMs}` : null;
+  } catch {
+    // Reading the reflog reports the error.
+    return null;
+  }
 }
 
 function readLines(path: string): string[] {

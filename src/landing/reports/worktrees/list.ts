@@ -3,12 +3,12 @@ import fs from "node:fs";
 import { basename, dirname, join, resolve } from "node:path";
 import { AgentqError } from "../../../errors.ts";
 import { readSparseIndex } from "../../../git/index/index-file.ts";
-import { readReflog } from "../../../git/refs/reflog.ts";
 import { isMarkedBare, refuseMarkedBare } from "../../../git/repository/marked-bare.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";
 import { userWorktrees } from "../../../git/repository/user-worktrees.ts";
 import type { Edits } from "../../../git/worktree/edits.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
+import { readMoves } from "../../integrate/provenance/moves.ts";
 
 export interface Worktree {
   /** Git's name for it. Null for the main worktree. */
@@ -46,7 +46,7 @@ export function lastChange(
   repository?: Repository,
 ): number {
   // With reftable, HEAD and its log share their files with other refs.
-  const moved = repository?.refStorage === "reftable" ? readReflog(repository)[0]?.seconds ?? 0 : 0;
+  const moved = repository?.refStorage === "reftable" ? readMoves(repository)[0]?.seconds ?? 0 : 0;
   const files = openWorkTree(path);
   const stats = [
     ...["HEAD", "logs/HEAD"].map((name) =>

@@ -5,12 +5,12 @@
 import type { CommitReader } from "../../../../git/history/history.ts";
 import { listPaths, shellPath } from "../../../../git/paths/path-quote.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
-import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
 import { pathText } from "../../../../merge/state.ts";
 import { byteString } from "../../../../platform/fs/path-bytes.ts";
+import { readMoves } from "../../../integrate/provenance/moves.ts";
 import { byNameAt } from "../../../integrate/by-name.ts";
 import { parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { headersFor } from "../../../integrate/provenance/headers.ts";
@@ -168,7 +168,7 @@ export function messageOf(objects: CommitReader, step: Step): string {
 
 /** Where HEAD was before a conflicted rebuild by 0.4, which moved it at once. Null for any other merge. */
 export function headBeforeRebuild(repository: Repository, merging: Oid): Oid | null {
-  const [last] = readReflog(repository);
-  const isRebuild = repository.head().oid === merging && last?.message.startsWith(REFLOG_PREFIX);
+  const [last] = readMoves(repository);
+  const isRebuild = repository.head().oid === merging && last?.is === "rebuild";
   return isRebuild ? last!.old : null;
 }
