@@ -2,8 +2,7 @@
  * Remembers the files that stay out of a commit unless they are named. Many hints say to commit, and that must not add them.
  *
  *   left out     `submit -m` left it out, `scrub` took it out, or the origin rejected it for its size
- *   unignored    a checkout took its ignore rule away, or its removal was committed. See git/worktree/path-list.ts.
- *   outputs      it received the output of `submit -m` in 0.10 or 0.11. See own-output.ts.
+ *   unignored    a checkout took its ignore rule away. See git/worktree/unignored.ts.
  *   accepted     it is a nested repository that `submit --accept` left out. See nested-repositories.ts.
  */
 import { join } from "node:path";
@@ -12,7 +11,6 @@ import { linkAbove } from "../../../git/worktree/unreadable.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 
 const LEFT_OUT = "AGENTQ_LEFT_OUT";
-const OUTPUTS = "AGENTQ_OUTPUTS";
 const ACCEPTED_FOLDERS = "AGENTQ_ACCEPTED_FOLDERS";
 
 /** @throws `io-error` */
@@ -30,9 +28,6 @@ export function behindLeftOutLink(
   const [leftOut, files] = [readLeftOut(gitDir), openWorkTree(workTree)];
   return ({ path }) => leftOut.has(linkAbove(files, path) ?? "");
 }
-
-/** @throws `io-error` */
-export const readOutputs = (gitDir: string): Set<string> => readPaths(join(gitDir, OUTPUTS));
 
 /** @throws `io-error` */
 export const readAcceptedFolders = (gitDir: string): Set<string> =>

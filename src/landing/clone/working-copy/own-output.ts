@@ -11,8 +11,6 @@ import { contentOf, type OutputRecord } from "./output-records.ts";
 
 interface OutputOptions {
   readonly records: ReadonlyMap<string, OutputRecord>;
-  /** The identities of the files that `submit -m` wrote to. Up to 0.10, it recorded nothing else. */
-  readonly earlier: ReadonlySet<string>;
   readonly named?: readonly string[];
   /** Leave out this command's files too. */
   readonly cautious?: boolean | undefined;
@@ -47,12 +45,12 @@ export function withoutOwnOutput(
   workTree: string,
   indexed: readonly IndexEntry[],
   staged: readonly IndexEntry[],
-  { records, earlier, named = [], cautious, discards }: OutputOptions,
+  { records, named = [], cautious, discards }: OutputOptions,
 ): { entries: readonly IndexEntry[]; outputs: OutputFile[]; mixed: string[] } {
   const current = cautious ? outputInodes() : [];
   const outputs: OutputFile[] = [];
   const mixed: string[] = [];
-  if (current.length + records.size + earlier.size === 0) {
+  if (current.length + records.size === 0) {
     return { entries: staged, outputs, mixed };
   }
   const files = openWorkTree(workTree);
@@ -62,15 +60,13 @@ export function withoutOwnOutput(
     const old = tracked.get(path);
     const stat = old?.oid === entry.oid || named.includes(path) ? null : files.lstat(path);
     if (stat === null) return entry;
-    const identity = stat.birthtimeNs ? `${stat.ino}:${stat.birthtimeNs}:${path}` : null;
     const isCurrent = current.includes(inodeOf(stat));
     const record = records.get(path);
     const content = record && !old ? contentOf(files, path, record) : null;
-    const isLog = record ? content === "log" : identity !== null && earlier.has(identity);
     // A tracked file may hold edits too, unless the shell has just emptied it.
     const staysOut = old
       ? isCurrent && stat.size === 0n && old.stage === 0 && !discards
-      : isCurrent || isLog;
+      : isCurrent || content === "log";
     if (!staysOut) {
       if (content === "mixed") mixed.push(path);
       return entry;

@@ -10,7 +10,6 @@ import type { Oid } from "../../../../git/types.ts";
 import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
 import { pathText } from "../../../../merge/state.ts";
 import { byteString } from "../../../../platform/fs/path-bytes.ts";
-import { readMoves } from "../../../integrate/provenance/moves.ts";
 import { byNameAt } from "../../../integrate/by-name.ts";
 import { parentsOf, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { headersFor } from "../../../integrate/provenance/headers.ts";
@@ -164,11 +163,4 @@ export function messageOf(objects: CommitReader, step: Step): string {
     // The subject of a removed commit may be the reason why it was removed.
     return kind === "removed" ? "Amend a removed commit\n" : `Amend "${subject}"\n`;
   }).join("\n");
-}
-
-/** Where HEAD was before a conflicted rebuild by 0.4, which moved it at once. Null for any other merge. */
-export function headBeforeRebuild(repository: Repository, merging: Oid): Oid | null {
-  const [last] = readMoves(repository);
-  const isRebuild = repository.head().oid === merging && last?.is === "rebuild";
-  return isRebuild ? last!.old : null;
 }
