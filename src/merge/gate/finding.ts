@@ -52,8 +52,6 @@ export interface Finding {
   readonly since?: Oid;
   /** The landing that is undone is itself a revert, so repeating it would remove work. */
   readonly undoesRevert?: boolean;
-  /** The landing was lost in a reset onto a newer tip. */
-  readonly followsReset?: boolean;
   /** A shell command that restores the change. */
   readonly repair?: string;
   /** `--drop` does not cover this finding. */

@@ -1,6 +1,7 @@
 /**
  * The part of rule 5 that looks at single files: one goes back to exactly what it was before several landings, as when
  * a tool writes its outdated copy. Taking back one landing's change of a file is ordinary work.
+ * Only the submitter's clone applies it, because a worktree that has made one of those changes has no outdated copy.
  */
 import { shellPath } from "../../git/paths/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
@@ -10,19 +11,23 @@ import { isGenerated, isLockFile } from "./exemptions.ts";
 import { addedLines } from "./files.ts";
 import { type Finding, findingId, type GateContext } from "./finding.ts";
 import { lossesIn } from "./losses.ts";
+import { isMoved } from "./merges.ts";
 import type { RecordedLanding } from "./undone.ts";
 
 /**
  * @param change what the candidate does to a file of the tip
+ * @param tree what the branch would have after this landing
  * @param moves how the branch came to its tip, newest first
  * @param reverted those of them that the candidate reverts on record
  */
 export function findOldCopy(
-  { files, graph, attributes, generatorOf }: GateContext,
+  context: GateContext,
   { path, left: current, right: proposed }: Difference,
+  tree: Oid,
   moves: readonly RecordedLanding[],
   reverted: readonly RecordedLanding[],
 ): Finding[] {
+  const { files, graph, attributes, generatorOf } = context;
   if (!isRegular(current.mode) || !isRegular(proposed.mode)) return [];
   const fileAt = (commit: Oid) => files.at(graph.tree(commit), path);
   const oldest = moves.findIndex(({ tip }) => fileAt(tip).oid === proposed.oid);
@@ -37,6 +42,11 @@ export function findOldCopy(
   if (![...addedLines(files, proposed, between).keys()].some((key) => lost.has(key))) return [];
   const result = { ...proposed, path };
   const file = { base: proposed, side: current, other: proposed, result, latest: result };
+  const hunks = lossesIn(files, file).losses.flatMap(({ hunk }) => hunk ?? []);
+  const lines = hunks.flatMap(({ lines }) => lines).filter(({ sign }) => sign === "-");
+  if (isMoved(context, graph.tree(moves[0]!.landed), tree, { path, region: null, lines })) {
+    return [];
+  }
   const [from, to] = [moves[oldest]!.tip, moves[0]!.landed].map((oid) => oid.slice(0, 12));
   return [{
     rule: 5,
@@ -44,7 +54,7 @@ export function findOldCopy(
     paths: [path],
     summary:
       "the candidate has an old copy of this file, without the changes of several landings up to",
-    hunks: lossesIn(files, file).losses.flatMap(({ hunk }) => hunk ?? []),
+    hunks,
     source: () => last.landed,
     repair: `git diff --binary ${from} ${to} -- ${shellPath(path)} | git apply --3way`,
   }];

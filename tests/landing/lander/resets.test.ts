@@ -6,6 +6,7 @@ import { commitsBetween } from "../../../src/git/history/history.ts";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { amendedVersions } from "../../../src/landing/integrate/provenance/later-versions.ts";
 import { resetsOntoNewerTip } from "../../../src/landing/integrate/provenance/resets.ts";
+import { rewoundFiles } from "../../../src/landing/integrate/provenance/rewound-files.ts";
 import { checkRebases } from "../../../src/merge/gate/rebases.ts";
 import { gitEnv, makeRepo } from "../../helpers/git.ts";
 
@@ -27,7 +28,10 @@ function cloneAfter(landing, script) {
 
 function judge(landing, script) {
   const { clone, ...request } = cloneAfter(landing, script);
-  return checkRebases(clone.objects, request, [], resetsOntoNewerTip(clone));
+  return checkRebases(clone.objects, request, [], {
+    resets: resetsOntoNewerTip(clone),
+    rewound: [],
+  });
 }
 
 const OWN = "edit 's/limit .*/limit 30/'";
@@ -41,7 +45,6 @@ const LOSSES = {
     WITH_FILE,
     "echo helper > mine; save; git reset main; save",
   ],
-  "a reset without own changes": [WITH_FILE, "git reset --soft main; save"],
 };
 for (const [name, [landing, script]] of Object.entries(LOSSES)) {
   test(`the gate finds the lost landing after ${name}`, () =>
@@ -66,6 +69,23 @@ test("a reset that brought another landing's file did not keep the old files", (
     `git reset --hard main; ${OWN}; rm helper; save`,
   );
   assert.deepEqual(resetsOntoNewerTip(clone), []);
+});
+
+test("the deletion of a landing's only file passes after a hard reset", () =>
+  assert.deepEqual(judge("echo oops > stray", "git reset --hard main; rm stray; save"), {
+    ok: true,
+  }));
+
+test("a file is rewound only if the worktree has made none of the changes since", () => {
+  const rewound = (script) => {
+    const { clone, tip: upstream, candidate } = cloneAfter(
+      "echo one >> app; save One; echo two >> app",
+      `${script}; git reset --hard main; git checkout main~2 app; save`,
+    );
+    return rewoundFiles(clone, [candidate], { candidate, upstream });
+  };
+  assert.deepEqual(rewound("true"), []);
+  assert.deepEqual(rewound("rm .git/logs/HEAD"), ["app"]);
 });
 
 const RECOMMITS = {

@@ -1,0 +1,61 @@
+/** Finds the files of which a worktree may have committed an outdated copy. The gate decides: see merge/gate/old-copies.ts. */
+import { orElse } from "../../../errors.ts";
+import { mergeBases } from "../../../git/history/history.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import type { Oid } from "../../../git/types.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { hasCommit, listedPathsOf, parentsOf, summaryOf } from "./commits.ts";
+import { isMadeBy, readMoves } from "./moves.ts";
+
+/** How many first parents of the branch are searched. */
+const RECENT_COMMITS = 20;
+
+/**
+ * The files that `commits` change, and that `candidate` has as they were before several recent changes of the branch.
+ * A worktree that has made one of those changes had the newer file, so its copy is not outdated.
+ * A partial clone may lack the trees to tell.
+ */
+export function rewoundFiles(
+  clone: Repository,
+  commits: readonly Oid[],
+  { candidate, upstream }: { readonly candidate: Oid; readonly upstream: Oid },
+): string[] {
+  const { objects } = clone;
+  const trees = treePaths(objects);
+
+  function isRewound(path: string, history: readonly Oid[]): boolean {
+    const fileAt = (commit: Oid) => trees.at(summaryOf(objects, commit).tree, path);
+    const proposed = fileAt(candidate);
+    if (proposed.mode === 0 || fileAt(history[0]!).mode === 0) return false;
+    const age = history.findIndex((commit) => fileAt(commit).oid === proposed.oid);
+    const changes = history.slice(0, Math.max(age, 0))
+      .filter((commit, i) => fileAt(commit).oid !== fileAt(history[i + 1]!).oid);
+    return changes.length > 1 && !changes.some((commit) => wasMadeIn(clone, commit));
+  }
+
+  return orElse([], () => {
+    const paths = new Set(commits.flatMap((commit) => listedPathsOf(objects, commit)));
+    const [fork] = paths.size > 0 ? mergeBases(objects, upstream, candidate) : [];
+    if (fork === undefined) return [];
+    const history = firstParentsFrom(clone, fork);
+    return [...paths].filter((path) => isRewound(path, history));
+  }, "object-missing");
+}
+
+function firstParentsFrom({ objects }: Repository, commit: Oid): Oid[] {
+  const history = [commit];
+  while (history.length <= RECENT_COMMITS) {
+    const [parent] = parentsOf(objects, history.at(-1)!);
+    if (parent === undefined || !hasCommit(objects, parent)) break;
+    history.push(parent);
+  }
+  return history;
+}
+
+/** Whether the worktree has made a commit of the branch, or the candidate that landed as that commit. */
+function wasMadeIn(clone: Repository, commit: Oid): boolean {
+  const { claim } = summaryOf(clone.objects, commit);
+  return readMoves(clone).some((move) =>
+    (move.new === commit || move.new === claim) && (isMadeBy(move) || move.is === "rebuild")
+  );
+}
