@@ -120,6 +120,12 @@ export function isStatOf(entry: StatData, stat: BigIntStats, trust: StatTrust): 
     low32(stat.ino) === entry.ino && low32(stat.uid) === entry.uid && low32(stat.gid) === entry.gid;
 }
 
+/** Whether a file has the entry's modification time, and its size unless the entry is marked to be read again. */
+export function hasSizeAndTime(entry: StatData, stat: BigIntStats): boolean {
+  return (entry.size === 0 || low32(stat.size) === entry.size) &&
+    isMoment(stat.mtimeNs, entry.mtimeSec, entry.mtimeNsec);
+}
+
 /** Whether all fields match. Times are compared to the microsecond, the precision of a millisecond float. */
 export function isPlainlySame(entry: StatData, stat: Stats): boolean {
   const modified = stat.mtimeMs - (entry.mtimeSec * 1e3 + entry.mtimeNsec / 1e6);

@@ -1,7 +1,7 @@
 /**
  * Protects what a work tree has and git does not see, before its files are replaced.
  *
- *   an ignored file that loses its rule     is noted, and stays out of commits
+ *   an ignored file that loses its rule     is noted with its content, and stays out of commits
  *   content that a clean filter hides       is copied to `agentq-saved/` in the git directory
  */
 import fs from "node:fs";
@@ -16,7 +16,7 @@ import { conversionFor } from "../paths/eol.ts";
 import { quotePath } from "../paths/path-quote.ts";
 import { pathFromBytes } from "../paths/quote.ts";
 import type { Repository } from "../repository/repository.ts";
-import { noteUnignored } from "../worktree/path-list.ts";
+import { noteUnignored } from "../worktree/unignored.ts";
 import { untrackedPaths } from "../worktree/untracked.ts";
 import { workTreeFiles } from "../worktree/work-tree-settings.ts";
 import { openWorkTree, parentOf } from "../worktree/work-tree.ts";
@@ -63,7 +63,7 @@ export function noteExposedFiles(
   const files = openWorkTree(workTree);
   const visible = new Set(untrackedPaths(repository, files, tracked));
   const later = untrackedPaths(repository, files, tracked, false, undefined, future);
-  noteUnignored(repository.gitDir, later.filter((path) => !visible.has(path)));
+  noteUnignored(repository.gitDir, later.filter((path) => !visible.has(path)), files);
 }
 
 /** Copies a filtered file that a checkout of its blob would not restore. Returns the warning. */

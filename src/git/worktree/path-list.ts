@@ -1,10 +1,7 @@
 /** A set of paths in a file of the git directory. It holds byte strings, each followed by NUL. */
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
-import { join } from "node:path";
 import { ioError, replaceFileDurable } from "../../platform/fs/durable.ts";
-import type { TreeLeaf } from "../index/tree-leaves.ts";
-import type { WorkTree } from "./work-tree.ts";
 import { readIfPresent } from "../files.ts";
 
 /** @throws `io-error` */
@@ -24,27 +21,8 @@ export function addPaths(file: string, paths: readonly string[]): void {
   }
 }
 
-/** Lists the files that their user has kept out of git, but that no ignore rule covers. */
-const UNIGNORED = "AGENTQ_UNIGNORED";
-
 /** @throws `io-error` */
-export const readUnignored = (gitDir: string): Set<string> => readPaths(join(gitDir, UNIGNORED));
-
-/** @throws `io-error` */
-export const noteUnignored = (gitDir: string, paths: readonly string[]): void =>
-  addPaths(join(gitDir, UNIGNORED), paths);
-
-/** Forgets the files that are gone or tracked, so that a later file of the same name counts as new. @throws `io-error` */
-export function pruneUnignored(
-  gitDir: string,
-  files: WorkTree,
-  tracked: readonly TreeLeaf[],
-): void {
-  const paths = readUnignored(gitDir);
-  if (paths.size === 0) return;
-  const trackedPaths = new Set(tracked.map(({ path }) => path));
-  const kept = [...paths].filter((path) => !trackedPaths.has(path) && files.glance(path) !== null);
-  if (kept.length === paths.size) return;
-  const content = Buffer.from(kept.map((path) => `${path}\0`).join(""), "latin1");
-  replaceFileDurable(join(gitDir, UNIGNORED), content, { mode: 0o644 });
+export function writePaths(file: string, paths: readonly string[]): void {
+  const content = Buffer.from(paths.map((path) => `${path}\0`).join(""), "latin1");
+  replaceFileDurable(file, content, { mode: 0o644 });
 }

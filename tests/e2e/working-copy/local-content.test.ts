@@ -9,7 +9,7 @@ test("a staged removal and a staged mode land, and the next task does not undo t
   withWorld(async ({ ada, origin }) => {
     await ada("save Start cache run; git push");
     await ada("git rm -q --cached cache; git update-index --chmod=+x run; agentq submit -m One", 2);
-    await ada("echo cache >> .gitignore; agentq submit -m One");
+    await ada("echo cache >> .gitignore; chmod +x run; agentq submit -m One");
     await ada("echo private > cache; echo 2 > two; agentq submit -m Two; agentq wait");
     assert.match(git(origin, "ls-tree", "main", "cache", "run"), /^100755 .*run$/);
   }));
@@ -34,32 +34,67 @@ test("new content at a removed path stops a commit, and both answers work", () =
     assert.equal(git(origin, "ls-tree", "main", "local"), "");
   }));
 
-test("a new file in the place of a moved one lands, but not an untracked one that was copied", () =>
+test("a new file in the place of a moved one lands once it is added", () =>
   withWorld(async ({ ada, origin }) => {
-    await ada("echo code > old; git add old; save Start local; git push; sleep 0.05");
-    await ada("git mv old new; echo shim > old; agentq submit -m Move");
-    assert.deepEqual(["old", "new"].map((name) => git(origin, "show", `main:${name}`)), [
-      "shim",
-      "code",
-    ]);
-    for (const copy of ["cp", "cp -p"]) {
-      await ada(`git reset -q --hard; sleep 0.05; ${copy} local example; git add example`);
-      await ada("git rm -q --cached local; echo private > local; agentq submit -m Untrack", 2);
-    }
+    await ada("save Start old; git push; git mv old new; echo shim > old");
+    const stopped = await ada("agentq submit -m Move", 2);
+    await ada(`${/git add .*/.exec(stopped)![0]}; agentq submit -m Move`);
+    assert.equal(git(origin, "show", "main:old", "main:new"), "shim\nStart");
   }));
 
-test("a staged mode that chmod has taken back does not land, but a move keeps it", () =>
+test("a bit that only the index has stops a commit, and otherwise the file's mode decides", () =>
   withWorld(async ({ ada, origin }) => {
-    await ada("save Start run; git push; chmod +x run; git add run; sleep 0.05; chmod -x run");
-    await ada("echo 1 > one; agentq submit -m One; test ! -x run");
-    assert.match(git(origin, "ls-tree", "main", "run"), /^100644/);
-    await ada("git add --chmod=+x run; sleep 0.05; git mv run go; agentq submit -m Two");
-    assert.match(git(origin, "ls-tree", "main", "go"), /^100755/);
+    const mode = () => git(origin, "ls-tree", "main", "run").slice(0, 6);
+    await ada("mkdir sub; save Start run; git push; echo 1 > run; git add --chmod=+x run");
+    const stopped = await ada("agentq submit -m One", 2);
+    const [makeExecutable, keepPlain] = stopped.match(/(?<=run: ).*/g)!;
+    await ada(`cd sub; ${keepPlain}; agentq submit -m One`);
+    assert.equal(mode(), "100644");
+    await ada(`git add --chmod=+x run; cd sub; ${makeExecutable}; agentq submit -m Two`);
+    assert.equal(mode(), "100755");
+    await ada("echo 3 > run; git add --chmod=-x run; agentq submit -m Three; test -x run");
+    assert.equal(mode(), "100755");
+  }));
+
+test("a file that lost its ignore rule stays local until it changes, and then stops a commit", () =>
+  withWorld(async ({ ada, ben, origin }) => {
+    await ben("echo lib >> .gitignore; save Start; git push");
+    await ada("git pull -q; mkdir lib; echo 1 > lib/code; echo 1 > lib/data");
+    await ben("echo app > .gitignore; save Correct; git push");
+    await ada("agentq sync; touch lib/data; echo 1 > one; agentq submit -m One");
+    assert.match(await ada("echo 2 > lib/code; agentq wait", 1), /lib\/code/);
+    const stopped = await ada("echo 2 > two; agentq submit -m Two", 2);
+    await ada(`${/git add .*/.exec(stopped)![0]}; agentq submit -m Two; agentq wait`);
+    assert.equal(git(origin, "ls-tree", "--name-only", "main:lib"), "code");
+  }));
+
+test("leftovers stop a submit until they are deleted", () =>
+  withWorld(async ({ ada, files }) => {
+    const work = "echo 1 > one; cp main.c main.c.bak; cp /bin/true a.out";
+    const stopped = await ada(`${work}; agentq submit -m One`, 1);
+    assert.match(stopped, /a.out: a compiled program.*\n.*main.c.bak: a backup file/);
+    await ada("rm a.out main.c.bak; agentq submit -m One");
+    assert.deepEqual(files(), ["one"]);
+  }));
+
+test("an old copy of a file stops a submit, but not in the worktree that made the changes", () =>
+  withWorld(async ({ ada, ben, origin }) => {
+    await ada("save Start list; git push");
+    await ben("git pull -q");
+    for (const name of ["one", "two"]) {
+      await ben(`echo ${name} | tee ${name} >> list; agentq submit -m ${name}`);
+    }
+    const stopped = await ada("git pull -q; echo Start > list; save Help help; agentq submit", 1);
+    const repair = /git diff --binary [^`]*/.exec(stopped)![0];
+    await ada(`${repair}; agentq submit -m Help`);
+    assert.equal(git(origin, "show", "main:list"), "Start\none\ntwo");
+    await ben("agentq sync; echo Start > list; save Fix fix; agentq submit");
+    assert.equal(git(origin, "show", "main:list"), "Start");
   }));
 
 test("a draft keeps a staged removal and a staged mode, but not the private file", () =>
   withWorld(async ({ ada, origin }) => {
-    await ada("save Start local run; git push; git update-index --chmod=+x run");
+    await ada("save Start local run; git push; chmod +x run; git add run");
     await ada("echo private > local; git rm -q --cached local; agentq start", 2);
     assert.match(await ada("echo local >> .gitignore; agentq start", 2), /Move them elsewhere/);
     await ada("mv local ~; agentq start; agentq reopen d1; agentq submit -m Untrack");

@@ -83,6 +83,21 @@ scenario("paths that a sandbox hides keep their committed version", async () => 
   assert.equal(git(origin.dir, "diff", "--name-only", origin.initial, "main"), "gone/a");
 });
 
+scenario("an edit or a new file that cannot be read stops a commit", async () => {
+  const agent = await cloned(makeOrigin({ files: { edited: "1\n", untouched: "1\n" } }));
+  const wrapper = SANDBOX;
+  chmodSync(join(agent.dir, "untouched"), 0);
+  write(agent.dir, "edited", "2\n");
+  await runJson(agent, ["commit", "-m", "one"], 0, { wrapper });
+  for (const path of ["edited", "new"]) {
+    write(agent.dir, path, "three\n");
+    chmodSync(join(agent.dir, path), 0);
+  }
+  const { error } = await runJson(agent, ["submit", "-m", "two"], 2, { wrapper });
+  assert.deepEqual([error.code, error.details.paths], ["work-tree-dirty", ["edited", "new"]]);
+  assert.equal((await runJson(agent, ["submit"], 2, { wrapper })).error.code, "work-tree-dirty");
+});
+
 scenario("with a read-only .git, submit -m lands committed work and refuses edits", async () => {
   const agent = await cloned(makeOrigin());
   const wrapper = [...SANDBOX, "--ro-bind", `${agent.dir}/.git`, `${agent.dir}/.git`];

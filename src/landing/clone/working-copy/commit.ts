@@ -20,7 +20,7 @@ import { isRefName } from "../../../git/refs/ref-name.ts";
 import { updateRef } from "../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
-import { pruneUnignored } from "../../../git/worktree/path-list.ts";
+import { pruneUnignored } from "../../../git/worktree/unignored.ts";
 import { precomposed } from "../../../git/worktree/spelling.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import { collectChanges } from "./changes.ts";
@@ -33,8 +33,8 @@ import { combine, pathInClone, refuseUnknownPaths, selector } from "./named-path
 import { forgetDeletedOutputs, trackOutput } from "./output-records.ts";
 import { finishRebuild } from "./rebuild/conflict.ts";
 import type { CommitDocument } from "./schemas.ts";
-import { settleStaging } from "./staged.ts";
 import { describeChange, openWorkingCopy, refuseGitOperation, refuseReadOnly } from "./state.ts";
+import { refuseUndecided } from "./undecided.ts";
 import { lastNamedBranch } from "./last-seen-default.ts";
 
 export interface CommitOptions extends HookOptions {
@@ -63,7 +63,7 @@ export interface CommitOptions extends HookOptions {
 /**
  * Commits all changes, new files included, or only `options.paths`. Concludes a merge in progress.
  * @throws `nothing-to-commit`, `identity-unknown`, `conflict-markers`, `hook-failed`, `filter-unavailable`,
- *   `conflict-unresolved`, `path-not-found`, `operation-in-progress`, `index-locked`, `usage`
+ *   `conflict-unresolved`, `path-not-found`, `operation-in-progress`, `index-locked`, `work-tree-dirty`, `usage`
  */
 export async function commit(
   repository: Repository,
@@ -114,7 +114,7 @@ export async function commit(
     const stage = (): Draft | null => {
       const result = collectChanges(repository, copy, { ...reading, selects: isRead });
       staged = result.entries;
-      settleStaging(workTree, result);
+      refuseUndecided(workTree, result.undecided);
       pruneUnignored(gitDir, files, index.entries);
       noteLeftOut(gitDir, result.leftOut);
       for (const { path, isCurrent } of result.outputs) {

@@ -18,7 +18,7 @@ import { parseCommit } from "../../../../git/objects/commit.ts";
 import { sparseMatcher } from "../../../../git/paths/sparse.ts";
 import { setSymbolicRef, updateRef } from "../../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
-import { noteUnignored } from "../../../../git/worktree/path-list.ts";
+import { noteUnignored } from "../../../../git/worktree/unignored.ts";
 import { untrackedPaths } from "../../../../git/worktree/untracked.ts";
 import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
 import { replaceFileDurable } from "../../../../platform/fs/durable.ts";

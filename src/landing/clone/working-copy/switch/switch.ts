@@ -14,17 +14,18 @@ import type { Oid } from "../../../../git/types.ts";
 import { headTree } from "../../../../git/worktree/status.ts";
 import { randomBytes } from "../../../../platform/hash.ts";
 import { collectChanges } from "../changes.ts";
-import { type KeptStaging, settleStaging } from "../staged.ts";
 import type { WorkingCopy } from "../state.ts";
+import { refuseUndecided, type Undecided } from "../undecided.ts";
 import { finishSwitch, type SwitchJournal, writeSwitchJournal } from "./journal.ts";
 import { readNotes } from "./notes.ts";
 
 /** The worktree at one moment. Ignored files and likely accidents, such as a new `.env`, are not part of it. */
-export interface StoredFiles extends KeptStaging {
+export interface StoredFiles {
   readonly head: Oid | null;
   /** The tree of HEAD with the uncommitted changes. */
   readonly files: Oid;
   readonly index: IndexFile;
+  readonly undecided: Undecided;
   readonly warnings: readonly string[];
 }
 
@@ -40,9 +41,9 @@ export function storeFiles(
   const base = expandTree(objects, headTree(repository), { known: index });
   const options = { index, committed: base.leaves, cautious: true, discards: true, dropsStaging };
   return objects.batch(() => {
-    const { entries, warnings, removals, modes } = collectChanges(repository, copy, options);
+    const { entries, warnings, undecided } = collectChanges(repository, copy, options);
     const files = writeTree(objects, entries, base).oid!;
-    return { head, files, index: { ...index, entries }, warnings, removals, modes };
+    return { head, files, index: { ...index, entries }, warnings, undecided };
   });
 }
 
@@ -99,7 +100,7 @@ export async function switchWorktree(
     if (repository.head().oid !== from.head) {
       throw new AgentqError("ref-moved", "Another command has moved HEAD meanwhile.");
     }
-    settleStaging(repository.workTree!, from);
+    refuseUndecided(repository.workTree!, from.undecided);
     const { leaves } = expandTree(objects, files);
     const entries = await replaceFiles(repository, repository.workTree!, {
       current: from.index,

@@ -1,0 +1,98 @@
+/** Stops a commit if no recorded fact says what it should hold of a file. Each answer settles the question for good. */
+import { spell } from "../../../advice/spell.ts";
+import { AgentqError } from "../../../errors.ts";
+import { listPaths, shellPath } from "../../../git/paths/path-quote.ts";
+import { pathText } from "../../../merge/state.ts";
+import { byteString } from "../../../platform/fs/path-bytes.ts";
+import type { Contradictions } from "./staged.ts";
+
+/** The paths are byte strings. */
+export interface Undecided extends Contradictions {
+  /** The files that have changed since they lost their ignore rule. */
+  readonly unignored: readonly string[];
+  /** The files that are new or have changed, but cannot be read. */
+  readonly unreadable: readonly string[];
+}
+
+export const NOTHING_UNDECIDED: Undecided = {
+  removals: [],
+  executables: [],
+  unignored: [],
+  unreadable: [],
+};
+
+interface Question {
+  readonly paths: readonly string[];
+  readonly problem: string;
+  readonly answers: readonly string[];
+}
+
+const IGNORE = "If it should stay out of the repository, list the path in .gitignore.";
+
+/** Asks all questions at once. @throws `work-tree-dirty` */
+export function refuseUndecided(workTree: string, undecided: Undecided): void {
+  if (Object.values(undecided).every((paths) => paths.length === 0)) return;
+  const questions = questionsOn(workTree, undecided).filter(({ paths }) => paths.length > 0);
+  const answers = new Set(questions.flatMap(({ answers }) => answers));
+  throw new AgentqError("work-tree-dirty", questions.map(({ problem }) => problem).join(" "), {
+    hint: [...answers, "Then run the same command again."].join("\n"),
+    details: { paths: questions.flatMap(({ paths }) => paths.map(pathText)) },
+  });
+}
+
+function questionsOn(
+  workTree: string,
+  { removals, executables, unignored, unreadable }: Undecided,
+): Question[] {
+  const files = executables.map((path) => shellPath(`${byteString(workTree)}/${path}`));
+  return [{
+    paths: removals,
+    problem: `The removal of ${listPaths(removals)} is staged, but a file is at that path.`,
+    answers: [
+      IGNORE,
+      `If it belongs on the branch, run: ${gitAdd(removals)}`,
+    ],
+  }, {
+    paths: executables,
+    problem: `An executable bit is staged for ${listPaths(executables)}, but the file lacks it.`,
+    answers: [
+      `If it should be executable, run: chmod +x ${files.join(" ")}`,
+      `If it should not, run: ${gitAdd(executables)}`,
+    ],
+  }, {
+    paths: unignored,
+    problem: `An ignore rule no longer covers ${listPaths(unignored)}, which may hold new work.`,
+    answers: [
+      IGNORE,
+      // A folder would also add the untouched files beside these.
+      `If it is part of your change, run: ${gitAdd(unignored.slice(0, MAX_PATHSPECS))}`,
+      `Without git, name it to ${spell("commit")}.`,
+    ],
+  }, {
+    paths: unreadable,
+    problem: `A change to ${listPaths(unreadable)} cannot be read.`,
+    answers: [
+      "Give this user permission to read the file.",
+      "Only if it is not part of your change, restore it, or list a new file in .gitignore.",
+    ],
+  }];
+}
+
+/** For more files than this, a hint names their folders. */
+const MAX_PATHSPECS = 20;
+
+function gitAdd(paths: readonly string[]): string {
+  const named = paths.length > MAX_PATHSPECS ? outermostFolders(paths) : paths;
+  return `git add -- ${named.map((path) => shellPath(`:(top,literal)${path}`)).join(" ")}`;
+}
+
+/** The folders of these files, without those that lie in another. A file at the top stands for itself. */
+function outermostFolders(paths: readonly string[]): string[] {
+  const sorted = paths.map((path) => path.replace(/\/[^/]*$/, "/")).sort();
+  const outermost: string[] = [];
+  for (const path of sorted) {
+    const last = outermost.at(-1);
+    if (!last?.endsWith("/") || !path.startsWith(last)) outermost.push(path);
+  }
+  return outermost;
+}
