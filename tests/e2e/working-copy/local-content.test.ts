@@ -68,13 +68,15 @@ test("a file that lost its ignore rule stays local until it changes, and then st
     assert.equal(git(origin, "ls-tree", "--name-only", "main:lib"), "code");
   }));
 
-test("leftovers stop a submit until they are deleted", () =>
+test("leftovers stop a submit until they are deleted or scrubbed", () =>
   withWorld(async ({ ada, files }) => {
     const work = "echo 1 > one; cp main.c main.c.bak; cp /bin/true a.out";
     const stopped = await ada(`${work}; agentq submit -m One`, 1);
     assert.match(stopped, /a.out: a compiled program.*\n.*main.c.bak: a backup file/);
     await ada("rm a.out main.c.bak; agentq submit -m One");
-    assert.deepEqual(files(), ["one"]);
+    await ada("echo 2 > two; cp two two.orig; agentq submit -m Two", 1);
+    await ada("agentq scrub; agentq submit");
+    assert.deepEqual(files(), ["one", "two"]);
   }));
 
 test("an old copy of a file stops a submit, but not in the worktree that made the changes", () =>
