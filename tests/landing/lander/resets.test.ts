@@ -45,6 +45,7 @@ const LOSSES = {
     WITH_FILE,
     "echo helper > mine; save; git reset main; save",
   ],
+  "a reset without own changes": [WITH_FILE, "git reset --soft main; save"],
 };
 for (const [name, [landing, script]] of Object.entries(LOSSES)) {
   test(`the gate finds the lost landing after ${name}`, () =>
