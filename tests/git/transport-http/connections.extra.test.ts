@@ -158,6 +158,18 @@ test("a push whose reused connection is closed reports unknown, and the next pus
     assert.equal(front.connections, 2);
   }));
 
+test("after a server has cut a reused connection, every push takes a new one", () =>
+  withFront(async ({ front, push, origin }) => {
+    await origin.refs(["refs/"]);
+    front.hangUp = (head, nth) => /POST .*git-receive-pack/.test(head) && nth > 2;
+    assert.equal((await push("refs/x/cut")).status, "unknown");
+    for (const ref of ["refs/x/one", "refs/x/two"]) {
+      await origin.refs(["refs/"]);
+      await origin.refs(["refs/"]);
+      assert.equal((await push(ref)).status, "won");
+    }
+  }));
+
 test("a large push is sent again in full if the connection closes before its last byte", () =>
   withFront(async ({ front, push, origin, bare, pushes }) => {
     await origin.refs(["refs/"]);
