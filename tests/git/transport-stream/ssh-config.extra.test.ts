@@ -167,6 +167,9 @@ test("Include supports relative paths, globs and Host blocks, and ignores missin
       `Include ${dir}/more.d/*.conf\nPort 9\n`,
       `Host b\n Include ${dir}/more.d/2.conf\nHost *\n Port 8\n`,
       `Include ${dir}/none ${dir}/more.d/?.conf\n`,
+      `Include ${dir}/more.d/[0-9]*.conf\n`,
+      `Include ${dir}/more.[a-z]/[!1].conf\n`,
+      `Include ${dir}/more.d/[[:digit:]].conf\n`,
     ]
   ) {
     writeFileSync(file, text);

@@ -3,10 +3,12 @@
  *
  *   ~/.ssh/config ─▶ /etc/ssh/ssh_config     Host and Match blocks, Include; an option's first value wins
  */
+import { Buffer } from "node:buffer";
 import { dirname, isAbsolute, join } from "node:path";
 import { AgentqError } from "../../../errors.ts";
-import { matchesList, matchesPattern } from "./known-hosts.ts";
+import { matchesList } from "./known-hosts.ts";
 import { namesIn, readText } from "../../files.ts";
+import { compileWildmatch } from "../../paths/wildmatch.ts";
 
 /** The host and user to look up, as the URL names them. */
 export interface Asked {
@@ -160,7 +162,7 @@ export function hostName(words: SshConfig, host: string): string {
   return name === undefined ? host : name.replace(/%([%hn])/g, (_, c) => c === "%" ? "%" : host);
 }
 
-/** Expands `~/`, `*` and `?` in an Include path. A relative path is resolved against `directory`. */
+/** Expands `~/` and the patterns of glob(7) in an Include path. A relative path is resolved against `directory`. */
 function expanded(value: string, directory: string): string[] {
   const home = dirname(directory);
   const path = value.startsWith("~/") ? join(home, value.slice(2)) : value;
@@ -169,14 +171,17 @@ function expanded(value: string, directory: string): string[] {
   for (const part of full.split("/")) {
     if (part === "") continue;
     found = found.flatMap((base) => {
-      if (!/[*?]/.test(part)) return [`${base}/${part}`];
+      if (!/[*?[]/.test(part)) return [`${base}/${part}`];
+      const matches = compileWildmatch(bytes(part));
       return namesIn(base === "" ? "/" : base).sort()
-        .filter((name) => matchesPattern(part, name) && (part[0] === "." || name[0] !== "."))
+        .filter((name) => matches(bytes(name)) && (part[0] === "." || name[0] !== "."))
         .map((name) => `${base}/${name}`);
     });
   }
   return found;
 }
+
+const bytes = (text: string): string => Buffer.from(text).toString("latin1");
 
 function invalid(file: string, line: number, why: string): AgentqError {
   const where = line > 0 ? `, line ${line}` : "";
