@@ -1,4 +1,5 @@
 /** Applies `.gitattributes` to a checkout: which files must be rewritten, and which are left unfiltered. */
+import { isDeepStrictEqual } from "node:util";
 import type { AttributeLookup } from "../paths/attributes.ts";
 import type { CheckoutPlan } from "./checkout-plan.ts";
 import { conversionFor } from "../paths/eol.ts";
@@ -33,8 +34,7 @@ export function convertedAlike(
   const before = repositoryAttributes(repository, leafFiles(repository.objects, old));
   const { eol } = settings;
   return (path) =>
-    JSON.stringify(conversionFor(before.of(path), eol)) ===
-      JSON.stringify(conversionFor(attributes.of(path), eol));
+    isDeepStrictEqual(conversionFor(before.of(path), eol), conversionFor(attributes.of(path), eol));
 }
 
 /** The files of the checkout that have a `filter=`. */

@@ -1,5 +1,6 @@
 /** Finds an `unchecked` that turns off more or less than it seems to, and a `rerun` that saves nothing. It only warns. */
 import { posix } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { orElse } from "../../errors.ts";
 import { formatOf } from "../../git/objects/object-format.ts";
 import { isFileMode } from "../../git/objects/tree.ts";
@@ -45,7 +46,7 @@ export function changedShortcutWarnings(
   now: BranchConfig,
 ): string[] {
   const changes = (part: (config: BranchConfig) => unknown): boolean =>
-    JSON.stringify(part(before)) !== JSON.stringify(part(now));
+    !isDeepStrictEqual(part(before), part(now));
   return [
     ...changes(({ unchecked }) => unchecked) ? aboutCoverage(objects, tree, now) : [],
     ...changes(aboutSetup) ? aboutSetup(now) : [],

@@ -11,6 +11,7 @@ import { type Advertisement, listedBy } from "./advertisement.ts";
 import type { FetchRequest } from "./upload-pack.ts";
 import type { Listed } from "./upload-wire.ts";
 import { OBJECT_FORMATS } from "../../objects/object-format.ts";
+import { setNewest } from "../../../platform/recent-entries.ts";
 
 const DEPTHS = [2, 4, 16];
 /**
@@ -37,9 +38,7 @@ export function nearRefs(listed: Listed): NearRefs {
   return {
     learn(oid, content) {
       const others = isEntry(content) ? othersOf(oid, content) : null;
-      if (others === null) return;
-      known.set(oid, others);
-      if (known.size > MAX_KNOWN) known.delete(known.keys().next().value!);
+      if (others !== null) setNewest(known, oid, others, MAX_KNOWN);
     },
     *looks() {
       const chains = [...listed.refs].filter(([name, oid]) =>

@@ -2,6 +2,7 @@
  * Handles a commit that is submitted again with other options. A record takes the new options, but a ticket cannot
  * change.
  */
+import { isDeepStrictEqual } from "node:util";
 import type { TicketEntry } from "../../queue/chain/chain.ts";
 import type { SubmissionRecord } from "../outbox/submissions.ts";
 import {
@@ -26,7 +27,7 @@ export function differsFromRequest(record: SubmissionRecord, request: SubmitRequ
     (request.includes ?? []).some((oid) => !record.includes?.includes(oid)) ||
     request.deferred?.replace !== undefined &&
       request.deferred.replace !== record.deferred?.replace ||
-    JSON.stringify(flagsOf(record)) !== JSON.stringify(flagsOf(request));
+    !isDeepStrictEqual(flagsOf(record), flagsOf(request));
 }
 
 /** A warning about the requested options that an existing ticket lacks, if there are any. */

@@ -8,6 +8,7 @@ import { classifyAnswer } from "../../../git/transport/protocol/temporary.ts";
 import { withoutSecrets } from "../../../secrets/redactor.ts";
 import { oneLine } from "./host.ts";
 import type { Reply, Request, Wire } from "./wire.ts";
+import { setNewest } from "../../../platform/recent-entries.ts";
 
 const MAX_PAGES = 100;
 const MAX_CACHED = 128;
@@ -74,9 +75,8 @@ export function createApi(
       signal,
     );
     const reply = fresh.status === 304 && cached ? cached : fresh;
-    cache.delete(url);
-    if (reply.headers.has("etag")) cache.set(url, reply);
-    if (cache.size > MAX_CACHED) cache.delete(cache.keys().next().value!);
+    if (reply.headers.has("etag")) setNewest(cache, url, reply, MAX_CACHED);
+    else cache.delete(url);
     return reply;
   }
 

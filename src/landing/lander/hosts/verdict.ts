@@ -2,6 +2,7 @@
 import { Buffer } from "node:buffer";
 import { type HostKind, HOSTS } from "../../../git/hosts.ts";
 import { compileWildmatch } from "../../../git/paths/wildmatch.ts";
+import { expandBraces } from "../../settings/braces.ts";
 import type { HostedStatus } from "../workspace/hosted.ts";
 import {
   ANY_CI,
@@ -13,7 +14,6 @@ import {
 import { type JobReport, LANDER_WORKFLOW, oneLine } from "./host.ts";
 
 const MAX_LINES = 20;
-const MAX_ALTERNATIVES = 256;
 
 /** Times without a report, in milliseconds. None of them makes up for a report that is expected. */
 const QUIET = {
@@ -30,14 +30,9 @@ const QUIET = {
 /** Matches a pattern with `*`, `?`, `[a-z]` and `{a,b}`. A slash is an ordinary character. */
 export function matchesGlob(pattern: string, text: string): boolean {
   const bytes = (string: string): string => Buffer.from(string).toString("latin1");
-  const patterns = [pattern];
-  for (let i = 0; i < Math.min(patterns.length, MAX_ALTERNATIVES); i++) {
-    const one = patterns[i]!;
-    const group = /\{([^{}]*)\}/.exec(one);
-    if (group) patterns.push(...group[1]!.split(",").map((or) => one.replace(group[0], () => or)));
-    else if (compileWildmatch(bytes(one), { pathname: false })(bytes(text))) return true;
-  }
-  return false;
+  return (expandBraces(pattern) ?? []).some((one) =>
+    compileWildmatch(bytes(one), { pathname: false })(bytes(text))
+  );
 }
 
 /** What is known besides the commit's own reports. */

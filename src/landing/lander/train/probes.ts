@@ -3,7 +3,7 @@
  * it passes or not, so it finds a suspect without keeping a job slot for a whole run. probe-search.ts, early-probes.ts
  * and flakes.ts say which probes to make.
  *
- * The board keeps probes apart from the facts, so no rule can take one for evidence. For older landers, a probe is
+ * The board keeps probes apart from the facts, so no rule can take one for evidence. A probe is stored as
  * a screening run of a check and a target that no car has.
  */
 import type { Oid } from "../../../git/types.ts";

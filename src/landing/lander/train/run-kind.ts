@@ -1,4 +1,4 @@
-/** Derives what a run is for from its subject, which stores that as flags so that older landers can read it. */
+/** Derives what a run is for from its subject. */
 import type { RunSubject } from "../../checks/runs/types.ts";
 
 export type RunKind =
@@ -20,7 +20,7 @@ interface Run {
   readonly subject: RunSubject;
 }
 
-/** The check id of a probe begins with this. Older landers keep the id when they rewrite a lane, but drop new fields. */
+/** The check id of a probe begins with this. So its pass never counts for the whole check. */
 export const PROBE = "probe:";
 
 /** That of an early probe ends with this. See early-probes.ts. */

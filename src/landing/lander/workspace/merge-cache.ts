@@ -4,6 +4,7 @@
  * A merge also depends on which tickets were refused or cancelled, and its key cannot name them all. So it serves
  * another train only while the queue has the same results. The user that had it in its last train keeps it regardless.
  */
+import { setNewest } from "../../../platform/recent-entries.ts";
 
 /** How many merges are kept for other users. */
 const MAX_SHARED = 256;
@@ -31,9 +32,7 @@ export function createMergeCache<T>(shared: SharedMerges<T>): MergeCache<T> {
   function share(key: string, value: T): void {
     if (shared.results !== results) shared.byKey.clear();
     shared.results = results;
-    shared.byKey.delete(key);
-    shared.byKey.set(key, value);
-    if (shared.byKey.size > MAX_SHARED) shared.byKey.delete(shared.byKey.keys().next().value!);
+    setNewest(shared.byKey, key, value, MAX_SHARED);
   }
 
   return {

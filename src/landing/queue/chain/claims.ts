@@ -5,6 +5,7 @@
  * Each entry repeats the claims that still matter, so a reader needs only the head. They have a ref of their own,
  * because version 0.6 takes an unknown kind of decision for corruption.
  */
+import { isDeepStrictEqual } from "node:util";
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -96,7 +97,7 @@ export async function claimsUpdate(
 ): Promise<PushRequest | null> {
   const before = await readClaims(queue, snapshot, signal);
   const claims = (await change(before, snapshot)).slice(-MAX_CLAIMS);
-  if (JSON.stringify(claims) === JSON.stringify(before)) return null;
+  if (isDeepStrictEqual(claims, before)) return null;
   const old = snapshot.claimsHead ?? null;
   const entry = { kind: "claims", claims };
   const commit = await chainCommit(old ? [old] : [], entry, Date.now() / 1000, queue.format);

@@ -60,7 +60,7 @@ async function assertSeenBefore({ branch, remote, repository }: Context): Promis
 
 /**
  * The queue as the settings name it. The branch may stay null, because the clone's `origin/HEAD` can be stale.
- * One that `agentq.json` names is recorded, because an older version may deliver the submission.
+ * One that `agentq.json` names is known, and the admission and the `pre-push` hook need it.
  */
 export async function placeAsSet(context: Context): Promise<SubmitPlace> {
   const { originUrl } = await import("../../../../git/transport/origin.ts");
