@@ -25,6 +25,7 @@ import type { Repository } from "../repository/repository.ts";
 import type { Dial } from "./stream/channel.ts";
 import type { ObjectFormat, Oid, Origin } from "../types.ts";
 import { assertSameFormat } from "../objects/object-format.ts";
+import { type SilenceLimit, watchSilence } from "./silence.ts";
 import { toleratingLag } from "./stale-reads.ts";
 
 export interface OriginOptions {
@@ -38,6 +39,8 @@ export interface OriginOptions {
   /** The base of relative paths. Default: the work tree or git directory, else the current directory. */
   readonly base?: string;
   readonly timeouts?: OriginTimeouts;
+  /** Ends a silent read before those timeouts. The origin then stays unusable. */
+  readonly silenceLimit?: SilenceLimit | undefined;
   /** Opens the origin for reading only, which uses the fetch URL instead of the push URL. */
   readonly reading?: boolean;
   /** How long requests wait when the server limits their rate. By default, only short pauses are waited for. */
@@ -159,6 +162,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
   const shown = options.timeouts?.shown === undefined ? {} : { shownMs: options.timeouts.shown };
   const { connect = 30_000, idle = 120_000, total = 30 * 60_000 } = options.timeouts ?? {};
   const limits = { connectMs: connect, idleMs: idle, totalMs: total };
+  const silence = options.silenceLimit && watchSilence(printable, options.silenceLimit);
   const newLimiter = async () =>
     (await import("./protocol/rate-limit.ts")).createRateLimiter(options.rateLimit, options.note);
   const retrying = async (origin: Origin): Promise<Origin> =>
@@ -168,7 +172,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
     });
   const streamOrigin = async (dial: Dial, firstMs: number | null = idle) =>
     (await import("./stream/origin.ts")).openStreamOrigin(dial, printable, {
-      limits: { ...limits, firstMs, limiter: await newLimiter() },
+      limits: { ...limits, firstMs, silence, limiter: await newLimiter() },
       ...shown,
       localHaves,
       localCommit,
@@ -193,6 +197,7 @@ async function openTransport(nameOrUrl: string, options: OriginOptions): Promise
         base,
         timeouts: options.timeouts ?? {},
         limiter: await newLimiter(),
+        silence,
         remote: remote.name,
         urlIn: (current) => urlOf(resolveRemote(current, nameOrUrl, base, options.reading)),
         ...shown,

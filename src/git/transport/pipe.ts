@@ -11,6 +11,8 @@ export interface Pipe {
   write(data: Uint8Array): Promise<void>;
   /** The number of bytes received so far. */
   received(): number;
+  /** Whether a call is waiting for the peer, under a time limit. */
+  isWaiting(): boolean;
   /** True while the connection is open and nothing is unread. */
   usable(): boolean;
   /** Closes the connection. Waiting calls fail with `error`, or see the end of the stream. */
@@ -136,6 +138,7 @@ export function openPipe(streams: Streams, name: string, { idleMs, firstMs }: Pi
         });
       }),
     received: () => received,
+    isWaiting: () => waiting > 0 && (received > 0 || firstMs !== null),
     usable: () => !ended && !broken && chunks.length === 0 && !readable.destroyed,
     destroy,
   };

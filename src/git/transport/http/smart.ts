@@ -12,6 +12,7 @@ import { AgentqError } from "../../../errors.ts";
 import { AGENT } from "../protocol/agent.ts";
 import type { RateLimiter, RepeatRules } from "../protocol/rate-limit.ts";
 import { redactUrl } from "../remote.ts";
+import type { SilenceWatch } from "../silence.ts";
 import type { Login } from "../../types.ts";
 import { createHttpClient, type HttpResponse } from "./client.ts";
 import { type ConnectOptions, connector } from "./connect.ts";
@@ -47,6 +48,7 @@ export interface SmartHttp {
 export interface SmartOptions extends ConnectOptions {
   readonly timeouts: { connect?: number; idle?: number; total?: number };
   readonly limiter: RateLimiter;
+  readonly silence?: SilenceWatch | undefined;
 }
 
 const ASKED = { "git-upload-pack": "the request", "git-receive-pack": "the push" };
@@ -69,6 +71,7 @@ export function openSmartHttp(url: URL, options: SmartOptions): SmartHttp {
   const client = createHttpClient({
     connect: connector(url, options, limits),
     totalMs: timeouts.total ?? 30 * 60_000,
+    silence: options.silence,
   });
   const userAgent = env.GIT_HTTP_USER_AGENT || httpSettings(config, base).get("userAgent") ||
     `git/${AGENT}`;

@@ -8,6 +8,7 @@ import { type Advertisement, readAdvertisement } from "../protocol/advertisement
 import { isTemporaryMessage } from "../protocol/again.ts";
 import type { RateLimiter } from "../protocol/rate-limit.ts";
 import type { Asking } from "../protocol/upload-wire.ts";
+import type { SilenceWatch } from "../silence.ts";
 import type { Channel, Dial, Service, Version2 } from "./channel.ts";
 
 export interface Session {
@@ -30,6 +31,7 @@ export interface SessionLimits extends PipeLimits {
   /** The time for one request and its response, in milliseconds. */
   readonly totalMs: number;
   readonly limiter: RateLimiter;
+  readonly silence?: SilenceWatch | undefined;
 }
 
 /** Connects as soon as the rate limit allows it. @throws an error that says why there is no advertisement */
@@ -45,7 +47,8 @@ async function connect(
 ): Promise<Session> {
   throwIfAborted(signal);
   const { name } = dial;
-  const channel = await dial.open(service, version2, signal);
+  const open = (limited?: AbortSignal) => dial.open(service, version2, limited);
+  const channel = await (limits.silence?.connecting(open, signal) ?? open(signal));
   const wire = openPipe(channel, name, limits);
   let receivedBefore = 0;
 
@@ -79,10 +82,15 @@ async function connect(
       wire.destroy(new AgentqError("origin-timeout", `${name} took more than ${seconds} s.`));
     }, Math.min(limits.totalMs, 0x7fffffff));
     aborting?.addEventListener("abort", onAbort, { once: true });
+    // Whatever follows the advertisement of receive-pack is a push.
+    const isRead = service === "git-upload-pack" || receivedBefore === 0;
+    const transfer = { bytes: wire.received, isWaiting: wire.isWaiting };
+    const stopListening = isRead ? limits.silence?.during(transfer, wire.destroy) : undefined;
     try {
       return await work();
     } finally {
       clearTimeout(timer);
+      stopListening?.();
       aborting?.removeEventListener("abort", onAbort);
     }
   }

@@ -27,6 +27,7 @@ import { hasLostBranch, lostBranchError } from "../../clone/tasks/renamed.ts";
 import { isOpen } from "../../clone/tasks/task.ts";
 import { listTasks } from "../call/tasks.ts";
 import { createPipeline } from "../submission/pipeline.ts";
+import { silenceAfter } from "./tasks/wait/silence.ts";
 
 export const OPTIONS = waitOptions;
 
@@ -47,6 +48,7 @@ export async function run(
   recoverUpdate(context);
   context.onlyReads = true;
   context.rateLimitWaitMs = options.waitTimeout * 1000;
+  context.silenceLimit ??= silenceAfter(options.waitTimeout);
   const submissions = await outboxOrNull(context);
   const listed = await submissions?.list({ undelivered: true });
   const waitIn = (call: Call<ResultDocument>, session: LandingSession): Promise<ResultDocument> =>

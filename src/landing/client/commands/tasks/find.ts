@@ -84,8 +84,8 @@ export function callOn<Document>(context: Call<Document>, queue: QueueAddress): 
   const clone = Object.assign(() => context.repository(), { problem: () => null, close() {} });
   const inner = followingSettings(createContext(settings, clone, context.signal, context.progress));
   context.defer(inner.close);
-  const { given, report, aside, updateTasks, deliveryLimit } = context;
-  const shared = { given, report, aside, updateTasks, deliveryLimit };
+  const { given, report, aside, updateTasks, deliveryLimit, silenceLimit } = context;
+  const shared = { given, report, aside, updateTasks, deliveryLimit, silenceLimit };
   return Object.assign(inner, shared, { namesBranch: true });
 }
 

@@ -1,5 +1,5 @@
 /** Before `wait` says that all work has landed, this makes each landing news again that somebody else has reverted. */
-import { orElse } from "../../../../../errors.ts";
+import { isAgentqError, orElse } from "../../../../../errors.ts";
 import type { Oid } from "../../../../../git/types.ts";
 import { isChangelog } from "../../../../../merge/names/changelog.ts";
 import { groupBy } from "../../../../../platform/group-by.ts";
@@ -18,6 +18,7 @@ import { callOn, ownTasks, queueKey } from "../find.ts";
 import { revertsByGit, unreportedReverts } from "../reverted.ts";
 import type { Survey } from "../survey.ts";
 import { msLeft, type WaitState } from "./observe.ts";
+import { outageOf } from "./silence.ts";
 
 /** A `wait` with nothing else to do must not hang on an origin that does not answer. */
 const CONNECT_MS = { least: 2000, most: 30_000 } as const;
@@ -72,10 +73,18 @@ async function connect(
   const signal = AbortSignal.any([context.signal, late.signal]);
   const call = callOn<unknown>(Object.create(context, { signal: { value: signal } }), task);
   call.onlyReads = true;
+  const outage = outageOf(context, task.url);
+  let isOpen = false;
+  call.silenceLimit = (silentMs) =>
+    isOpen ? context.silenceLimit!(silentMs) : silentMs >= outage.patienceMs;
   try {
-    return { call, session: await openSession(call, { cached: true }) };
+    const session = await openSession(call, { cached: true });
+    isOpen = true;
+    outage.end();
+    return { call, session };
   } catch (error) {
-    if (!late.signal.aborted) throw error;
+    if (isAgentqError(error, "origin-timeout")) outage.note();
+    else if (!late.signal.aborted) throw error;
     return null;
   } finally {
     clearTimeout(timer);
