@@ -18,12 +18,13 @@ import { callOn, ownTasks, queueKey } from "../find.ts";
 import { revertsByGit, unreportedReverts } from "../reverted.ts";
 import type { Survey } from "../survey.ts";
 import { msLeft, type WaitState } from "./observe.ts";
+import { findRemoval } from "./removed.ts";
 import { outageOf } from "./silence.ts";
 
 /** A `wait` with nothing else to do must not hang on an origin that does not answer. */
 const CONNECT_MS = { least: 2000, most: 30_000 } as const;
 
-/** Returns whether it has found any. */
+/** Returns whether it has found any. A landing that a force-push has removed gives the round its verdict instead. */
 export async function noteReverts(state: WaitState): Promise<boolean> {
   let hasNews = false;
   const silentUrls = new Set<string>();
@@ -31,6 +32,7 @@ export async function noteReverts(state: WaitState): Promise<boolean> {
     const { url } = tasks.at(-1)!;
     if (silentUrls.has(url)) continue;
     const found = await unlessFailed(state.context, null, () => searchQueue(state, tasks));
+    if (state.round.verdict) return false;
     if (found === "silent") silentUrls.add(url);
     else if (found) hasNews = true;
   }
@@ -47,6 +49,13 @@ async function searchQueue(state: WaitState, tasks: Task[]): Promise<boolean | "
     return "silent";
   }
   const { call, session } = opened;
+  const removal = await findRemoval(call, session, tasks);
+  if (removal) {
+    const removed = removal.tasks.map((task) => lastTicket(task).landed);
+    state.landings = state.landings.filter(({ landed }) => !removed.includes(landed!));
+    round.verdict = removal.verdict;
+    return false;
+  }
   const note = (task: Task, result: Result): Promise<unknown> =>
     tasksOf(context).record(task.name, { kind: "result-read", key: lastTicket(task), result });
   const found = await unreportedReverts(call, session, tasks);
