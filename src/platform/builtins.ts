@@ -6,5 +6,6 @@ export const nodeHttp = () => process.getBuiltinModule("node:http");
 export const nodeOs = () => process.getBuiltinModule("node:os");
 export const nodeStream = () => process.getBuiltinModule("node:stream");
 export const nodeUrl = () => process.getBuiltinModule("node:url");
+export const nodeUtil = () => process.getBuiltinModule("node:util");
 export const nodeWorkerThreads = () => process.getBuiltinModule("node:worker_threads");
 export const nodeZlib = () => process.getBuiltinModule("node:zlib");

@@ -1,5 +1,4 @@
 /** Applies `.gitattributes` to a checkout: which files must be rewritten, and which are left unfiltered. */
-import { isDeepStrictEqual } from "node:util";
 import type { AttributeLookup } from "../paths/attributes.ts";
 import type { CheckoutPlan } from "./checkout-plan.ts";
 import { conversionFor } from "../paths/eol.ts";
@@ -12,6 +11,7 @@ import {
   repositoryAttributes,
   type WorkTreeSettings,
 } from "../worktree/work-tree-settings.ts";
+import { nodeUtil } from "../../platform/builtins.ts";
 
 /**
  * Returns a test for whether a path is converted the same way under the old and the new tree's .gitattributes. Git does
@@ -34,7 +34,10 @@ export function convertedAlike(
   const before = repositoryAttributes(repository, leafFiles(repository.objects, old));
   const { eol } = settings;
   return (path) =>
-    isDeepStrictEqual(conversionFor(before.of(path), eol), conversionFor(attributes.of(path), eol));
+    nodeUtil().isDeepStrictEqual(
+      conversionFor(before.of(path), eol),
+      conversionFor(attributes.of(path), eol),
+    );
 }
 
 /** The files of the checkout that have a `filter=`. */

@@ -1,6 +1,5 @@
 /** Finds an `unchecked` that turns off more or less than it seems to, and a `rerun` that saves nothing. It only warns. */
 import { posix } from "node:path";
-import { isDeepStrictEqual } from "node:util";
 import { orElse } from "../../errors.ts";
 import { formatOf } from "../../git/objects/object-format.ts";
 import { isFileMode } from "../../git/objects/tree.ts";
@@ -11,6 +10,7 @@ import { treePaths } from "../../merge/tree-paths.ts";
 import { byteString } from "../../platform/fs/path-bytes.ts";
 import { type BranchConfig, CONFIG_FILE } from "./branch-config.ts";
 import { pathMatcher } from "./path-patterns.ts";
+import { nodeUtil } from "../../platform/builtins.ts";
 
 /** In a larger tree, the search gives up. */
 const MAX_FILES = 200_000;
@@ -46,7 +46,7 @@ export function changedShortcutWarnings(
   now: BranchConfig,
 ): string[] {
   const changes = (part: (config: BranchConfig) => unknown): boolean =>
-    !isDeepStrictEqual(part(before), part(now));
+    !nodeUtil().isDeepStrictEqual(part(before), part(now));
   return [
     ...changes(({ unchecked }) => unchecked) ? aboutCoverage(objects, tree, now) : [],
     ...changes(aboutSetup) ? aboutSetup(now) : [],

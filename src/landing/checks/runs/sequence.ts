@@ -2,10 +2,10 @@
  * Orders the checks of a run, and keeps them from affecting each other. Each check should find the files
  * that it would find if its ticket were alone in the run.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { KeepRule } from "../../../git/checkout/clean.ts";
 import { keptFor } from "../../settings/cache.ts";
 import type { Check, RunRequest } from "./types.ts";
+import { nodeUtil } from "../../../platform/builtins.ts";
 
 /** Required checks come first, in the order of `agentq.json`, whichever tickets they apply to. */
 export function sequenceOf({ checks, tickets }: Pick<RunRequest, "checks" | "tickets">): Check[] {
@@ -21,7 +21,7 @@ export function sequenceOf({ checks, tickets }: Pick<RunRequest, "checks" | "tic
 }
 
 export const hasSameSetup = (a: Check, b: Check): boolean =>
-  isDeepStrictEqual([a.setup, a.cache], [b.setup, b.cache]);
+  nodeUtil().isDeepStrictEqual([a.setup, a.cache], [b.setup, b.cache]);
 
 /**
  * Returns a function to call before each of `checks`. If the checkout must be reset first, because another

@@ -2,7 +2,6 @@
  * Handles a commit that is submitted again with other options. A record takes the new options, but a ticket cannot
  * change.
  */
-import { isDeepStrictEqual } from "node:util";
 import type { TicketEntry } from "../../queue/chain/chain.ts";
 import type { SubmissionRecord } from "../outbox/submissions.ts";
 import {
@@ -12,6 +11,7 @@ import {
   termsOf,
   type TicketFlags,
 } from "../outbox/request.ts";
+import { nodeUtil } from "../../../platform/builtins.ts";
 
 type Asked =
   & Pick<SubmitRequest, "verifyCmd" | "title" | "body" | "drops" | "accepts" | "includes">
@@ -27,7 +27,7 @@ export function differsFromRequest(record: SubmissionRecord, request: SubmitRequ
     (request.includes ?? []).some((oid) => !record.includes?.includes(oid)) ||
     request.deferred?.replace !== undefined &&
       request.deferred.replace !== record.deferred?.replace ||
-    !isDeepStrictEqual(flagsOf(record), flagsOf(request));
+    !nodeUtil().isDeepStrictEqual(flagsOf(record), flagsOf(request));
 }
 
 /** A warning about the requested options that an existing ticket lacks, if there are any. */

@@ -5,7 +5,6 @@
  * Each entry repeats the claims that still matter, so a reader needs only the head. They have a ref of their own,
  * because version 0.6 takes an unknown kind of decision for corruption.
  */
-import { isDeepStrictEqual } from "node:util";
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -16,6 +15,7 @@ import { claimsRef } from "./names.ts";
 import { createRetry, PATIENCE_MS } from "./push-retry.ts";
 import { pushOnce, type PushRequest } from "./push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
+import { nodeUtil } from "../../../platform/builtins.ts";
 
 /** With the limits of their texts, this keeps an entry below the size limit of a message. */
 const MAX_CLAIMS = 1000;
@@ -97,7 +97,7 @@ export async function claimsUpdate(
 ): Promise<PushRequest | null> {
   const before = await readClaims(queue, snapshot, signal);
   const claims = (await change(before, snapshot)).slice(-MAX_CLAIMS);
-  if (isDeepStrictEqual(claims, before)) return null;
+  if (nodeUtil().isDeepStrictEqual(claims, before)) return null;
   const old = snapshot.claimsHead ?? null;
   const entry = { kind: "claims", claims };
   const commit = await chainCommit(old ? [old] : [], entry, Date.now() / 1000, queue.format);
