@@ -30,7 +30,8 @@ const QUIET = {
 /** Matches a pattern with `*`, `?`, `[a-z]` and `{a,b}`. A slash is an ordinary character. */
 export function matchesGlob(pattern: string, text: string): boolean {
   const bytes = (string: string): string => Buffer.from(string).toString("latin1");
-  return (expandBraces(pattern) ?? []).some((one) =>
+  // Unlike a shell, a host reads `{a}` as one alternative.
+  return (expandBraces(pattern.replace(/\{([^{},]*)\}/g, "$1")) ?? []).some((one) =>
     compileWildmatch(bytes(one), { pathname: false })(bytes(text))
   );
 }
