@@ -8,7 +8,7 @@
  *   npm test -- --no-compile          with dist/agentq as it is
  *   npm run test:all                  everything that CI runs, after installing the programs for it
  *   npm run test:all -- --skip-quick  only what `npm test` leaves out
- *   npm run test:long                 the same tests, at their full size
+ *   npm run test:long                 those and test/long-only.ts, at their full size
  *
  * A skipped test counts as a failure, and a failed test is never retried. Generated cases are the
  * same in every run unless AGENTQ_TEST_SEED gives another number, or `random`.

@@ -126,19 +126,22 @@ export function checkJob(name: string, command: readonly string[]): Job {
 
 const ENTITIES = { lt: "<", gt: ">", amp: "&", quot: '"', apos: "'", "#10": "\n" };
 
-/** Counts a JUnit report. A skipped test fails, unless a name filter is what skipped it. */
-export function countReport(xml: string, filtered: boolean): Pick<Outcome, "passed" | "failures"> {
+const decode = (text: string): string =>
+  text.replace(
+    /&(lt|gt|amp|quot|apos|#10);/g,
+    (_, entity: keyof typeof ENTITIES) => ENTITIES[entity],
+  );
+const nameOf = (testCase: string): string => decode(/\bname="([^"]*)"/.exec(testCase)?.[1] ?? "");
+
+/** Counts a JUnit report. A skipped test fails, unless `filtered` matches its name. */
+export function countReport(xml: string, filtered?: RegExp): Pick<Outcome, "passed" | "failures"> {
   const cases = xml.split("<testcase").slice(1)
     // Deno reports a failed test a second time, as a failure of the suite around it.
     .filter((one) => !/>\d+ test steps? failed\.\s*</.test(one))
-    .filter((one) => !(filtered && one.includes("<skipped")));
+    .filter((one) => !(one.includes("<skipped") && filtered?.test(nameOf(one))));
   const failures = cases.filter((one) => /<(failure|error|skipped)/.test(one)).map((one) => {
-    const name = /\bname="([^"]*)"/.exec(one)?.[1] ?? "";
     const error = /<(?:failure|error)[^>]*>([^<]*)/.exec(one)?.[1] ?? "The test was skipped.";
-    return `${name}\n${error.slice(0, 1500)}`.replace(
-      /&(lt|gt|amp|quot|apos|#10);/g,
-      (_, entity: keyof typeof ENTITIES) => ENTITIES[entity],
-    );
+    return `${nameOf(one)}\n${decode(error.slice(0, 1500))}`;
   });
   return { passed: cases.length - failures.length, failures };
 }
@@ -148,7 +151,7 @@ export interface TestOptions {
   readonly scratch: string;
   readonly env?: Record<string, string>;
   readonly long: boolean;
-  /** Runs only the tests that have this text in their name. */
+  /** Runs only the tests that have this text in their name, including those of long-only.ts. */
   readonly name?: string;
   /** A test that this machine cannot run counts as failed. */
   readonly allGroups?: boolean;
@@ -157,7 +160,7 @@ export interface TestOptions {
 }
 
 function testCommand(test: PlannedTest, report: string, options: TestOptions) {
-  const { file, runtime, inProcess } = test;
+  const { file, runtime, inProcess, leftOut } = test;
   // The server's stand-in is a bash script, and it knows only this checkout's source.
   const usesServer = inProcess && existsSync("/bin/bash") && !process.env.AGENTQ_BIN;
   const server = options.server ? [options.server] : ["bun", "tests/e2e/harness/command-server.ts"];
@@ -169,6 +172,7 @@ function testCommand(test: PlannedTest, report: string, options: TestOptions) {
       "--reporter=junit",
       `--reporter-outfile=${report}`,
       ...name ? ["--pass-with-no-tests", "-t", name.replace(/[^\w\s]/g, "\\$&")] : [],
+      ...leftOut && !name ? ["-t", `^(?![^]*(?:${leftOut.source}))`] : [],
     ];
   const command = [runtime, "test", "--preload=./tests/helpers/seed.ts", ...flags, `./${file}`];
   return usesServer ? [...server, ...command] : command;
@@ -206,7 +210,7 @@ export function testJob(test: PlannedTest, options: TestOptions): Job {
         const minutes = LIMIT_MINUTES[options.long ? "long" : "quick"];
         const run = await execute(testCommand(test, report, options), scratch, minutes, env);
         const xml = existsSync(report) ? readFileSync(report, "utf8") : "";
-        const { passed, failures } = countReport(xml, Boolean(options.name));
+        const { passed, failures } = countReport(xml, options.name ? /^/ : test.leftOut);
         const problem = run.problem ?? (passed === 0 && !options.name ? "no test ran" : null);
         if (problem !== null && failures.length === 0) {
           return { passed, failures: [problem], output: run.output, cpuSeconds: run.cpuSeconds };

@@ -5,9 +5,11 @@ import { test } from "node:test";
 import { ALL_PACKAGES, packagesOf } from "../../scripts/test/debian.ts";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
+import { LONG_FILES, LONG_TESTS } from "../../scripts/test/long-only.ts";
 import {
   ALWAYS_WITH_NEWEST_GIT,
   IN_PROCESS,
+  LONG_UNDER_DENO,
   LONG_WITH_INIT_SETTINGS,
   LONG_WITHOUT_SETTINGS,
   ON_DISK,
@@ -28,11 +30,12 @@ import { tempDir, write } from "../helpers/git.ts";
 const runs = (selection) => plan({ paths: [], scope: "quick", ...selection });
 const files = (selection) => runs(selection).map(({ file }) => file);
 
-function run(body, runtime = "bun", options = {}) {
+function run(body, runtime = "bun", options = {}, leftOut) {
   const scratch = tempDir();
   write(scratch, "one.test.ts", `import { test } from "node:test";\n${body}`);
   const file = relative(".", `${scratch}/one.test.ts`);
-  return testJob({ file, runtime, disk: false }, { scratch, long: false, ...options }).run();
+  return testJob({ file, runtime, disk: false, leftOut }, { scratch, long: false, ...options })
+    .run();
 }
 
 for (const runtime of ["bun", "deno"]) {
@@ -60,6 +63,28 @@ for (const runtime of ["bun", "deno"]) {
     assert.equal((await run(body, runtime, { allGroups: true })).failures.length, 1);
   });
 }
+
+test("a test that is left to the long suite runs only by name, and excuses no other skip", async () => {
+  const body = `test("good", () => {});
+    test('a "costly" row', () => { throw new Error("ran"); });
+    test("skipped", { skip: true }, () => {});`;
+  for (const [name, passes, failed] of [[undefined, 1, "skipped"], ["row", 0, 'a "costly" row']]) {
+    const { passed, failures } = await run(body, "bun", { name }, /"costly" row$/);
+    assert.deepEqual([passed, failures.map((text) => text.split("\n")[0])], [passes, [failed]]);
+  }
+});
+
+test("the long suite plays every file and test that CI leaves out", () => {
+  const long = runs({ scope: "long" });
+  assert.deepEqual(long.filter(({ leftOut }) => leftOut), []);
+  const has = (tests, start) => tests.some(({ file }) => file.startsWith(`tests/${start}`));
+  const all = runs({ scope: "all" });
+  for (const start of LONG_FILES) {
+    assert.deepEqual([has(all, start), has(long, start)], [false, true]);
+  }
+  const underDeno = long.filter(({ runtime }) => runtime === "deno");
+  for (const start of LONG_UNDER_DENO) assert.ok(has(underDeno, start), start);
+});
 
 test("a file that crashes or has no tests counts as one failure", async () => {
   for (const body of ['test("dies", () => process.kill(process.pid, "SIGKILL"));', ""]) {
@@ -141,6 +166,9 @@ test("the lists of the plan name tests that exist", () => {
   for (
     const start of [
       ...UNDER_DENO,
+      ...LONG_UNDER_DENO,
+      ...LONG_FILES,
+      ...LONG_TESTS.map(([start]) => start),
       ...ON_DISK,
       ...SHARDED,
       ...ON_NEW_SERVERS,
