@@ -62,6 +62,8 @@ const COVERED_ELSEWHERE: NamesByFile = {
     /AGENTQ_CONCURRENCY limits/,
     /publishes more than its title/,
     /whose submit fails/,
+    /starts its agent only if/,
+    /with an accepted secret/,
   ],
   // e2e/hook/notices has each program's format, and e2e/recipes/programs runs Codex.
   "services/agents/agents.": [/Codex lands a task/, /Gemini CLI lands a task/],
