@@ -97,7 +97,7 @@ const FURTHER_ROWS: NamesByFile = {
   "e2e/secrets/findings.": [/than 0\.16 \(--/],
   "e2e/secrets/paths.": [/clone with --depth=1/],
   "e2e/setup/fresh-clone/python-installs.": [/two calls of pip/],
-  "e2e/setup/fresh-clone/upgrade.": [/uv with a version file/],
+  "e2e/setup/fresh-clone/upgrade.": [/npm with a member/],
   "e2e/shared-tasks/blame.": [/control of the tip/, /outgrown timeout/],
   "e2e/shared-tasks/changes-requested.": [/a job that replaces the task (lands|stops)/],
   "e2e/shared-tasks/delayed.": [
