@@ -128,6 +128,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "warm --background",
     "warm --checks",
     "warm --dry-run",
+    "warm --here",
   ]);
   const enqueue = COMMANDS.find(({ path }) => path.join(" ") === "queue enqueue")!;
   assert.match(commandHelp(enqueue), /only on the command line: --id, --delay, --accept\.\n/);

@@ -89,6 +89,22 @@ export function prismaCommands(install: Install, place: Place): string[] {
   });
 }
 
+/** The install scripts that set up git's hooks. They change the repository, so a copy of the packages lacks their work. */
+export function hookCommands(install: Install, place: Place): string[] {
+  if (hasFlag(install, /^--ignore-scripts(=true)?$/)) return [];
+  return packagesOf(place, [install]).flatMap(({ folder, manifest }) =>
+    Object.entries(fieldsOf(manifest.scripts))
+      .filter(([name, run]) =>
+        INSTALL_SCRIPT.test(name) && BUILDS_NOTHING.test(String(run)) &&
+        /husky|simple-git-hooks/.test(String(run))
+      )
+      .map(([name]) =>
+        `cd ${shellWord(`./${pathText(folder)}`)} || exit; ` +
+        `test "$(${install.manager} config get ignore-scripts)" = true || ${install.manager} run ${name}`
+      )
+  );
+}
+
 /** Yarn 2 and later may keep their archives in the project. */
 const yarnCaches = (installs: readonly Install[]): string[] =>
   installs.filter(({ manager }) => manager === "yarn")

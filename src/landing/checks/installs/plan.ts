@@ -15,8 +15,10 @@ import { byteString, fsPath } from "../../../platform/fs/path-bytes.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import { type Install, locksOf, manifestsOf } from "../../settings/install.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
+import { isRuntimeFile } from "../../settings/runtime-files.ts";
 import { quietly } from "../../../platform/quietly.ts";
 import { digestOf } from "../checkouts/traits.ts";
+import { runtimesOf } from "../runs/runtimes.ts";
 import {
   acceptRebuild,
   addedPaths,
@@ -28,7 +30,7 @@ import {
   whyNotRebuilt,
 } from "./dependency-scripts.ts";
 import { type Family, named, type Place, type Reads, type Watch } from "./family.ts";
-import { digestOfFile } from "./inputs.ts";
+import { digestOfFile, storedIds } from "./inputs.ts";
 import { node, programsFor } from "./node.ts";
 import { type Split, splitOf } from "./npm-scripts.ts";
 import { others } from "./others.ts";
@@ -45,7 +47,7 @@ import {
 import { copyHardLinks, storeVariables } from "./shared-stores.ts";
 
 const FAMILIES = [others, node, python];
-const familyOf = ({ manager }: Install): Family =>
+export const familyOf = ({ manager }: Install): Family =>
   FAMILIES.find(({ managers }) => managers.includes(manager))!;
 
 type Group = Pick<Part, "family" | "own">;
@@ -65,7 +67,9 @@ const groupsOf = (
 const RESOLVED = "resolved";
 
 /** A seal, with what its packages were made from. */
-interface FamilySeal extends Seal {
+export interface FamilySeal extends Seal {
+  /** See {@link recipeOf}. Absent if the seal does not list the whole installation. */
+  readonly recipe?: string | undefined;
   readonly scripts?: ScriptRecord | undefined;
   readonly requirements?: string | undefined;
 }
@@ -79,6 +83,19 @@ function conditionsOf(place: Place, { family, own }: Group): string | undefined 
   return inputs && digestOf(inputs, family.conditions?.(place, own));
 }
 
+/** Equal for two work trees in which these installs of one family get the same packages. It reads the files themselves. */
+export function recipeOf(place: Place, own: readonly Install[]): string {
+  const isManifest = pathMatcher(manifestsOf(own));
+  const manifests = place.tracked.filter((path) => isManifest(path) || isRuntimeFile(path));
+  const paths = new Set([...manifests, ...own.flatMap(locksOf).map(byteString)]);
+  return digestOf(
+    own.map(({ text }) => text),
+    [...paths].sort().map((path) => [path, digestOfFile(place, path)]),
+    runtimesOf(manifests),
+    conditionsOf(place, { family: familyOf(own[0]!), own }) ?? storedIds(place),
+  );
+}
+
 const isMadeFrom = (place: Place, own: readonly Install[], seal?: FamilySeal): boolean =>
   seal?.scripts === undefined || hasSameSources(place, own, seal.scripts);
 
@@ -86,7 +103,7 @@ const isMadeFrom = (place: Place, own: readonly Install[], seal?: FamilySeal): b
 export const preludeOf = (command: string, installs: readonly Install[]): string =>
   storeVariables(installs) + programsFor(command, installs) + activationFor(command, installs);
 
-const inFolder = ({ folder }: Install, script: string): string =>
+export const inFolder = ({ folder }: Install, script: string): string =>
   folder === "" ? script : `cd ${shellWord(`./${folder}`)} || exit; ${script}`;
 
 /** What {@link prepareInstalls} would run for one of the installs. It changes nothing. */
@@ -140,6 +157,8 @@ interface Part {
   /** Null if the commands have nothing to do. */
   readonly why: string | null;
   readonly conditions: string | undefined;
+  /** Set if the new packages may be copied into a worktree. */
+  readonly recipe: string | undefined;
 }
 
 /** Whether the kept packages were chosen by the same files, apart from those that the receipt covers. */
@@ -192,7 +211,8 @@ export function prepareInstalls(
       ? always
       : last?.whyAgain ?? "the installation has changed since the last run";
     const isRepeat = isKept || holds && !canKeep && folders.length === 0;
-    return { family, own, isKept, isRepeat, why, conditions };
+    const recipe = !isKept && always === null ? recipeOf(place, own) : undefined;
+    return { family, own, isKept, isRepeat, why, conditions, recipe };
   });
   // What a failed command leaves must have no seal.
   if (parts.some(({ isKept }) => !isKept)) writeSeals(root, seals);
@@ -274,7 +294,7 @@ export function prepareInstalls(
 }
 
 function sealOf(
-  { family, own, conditions }: Part,
+  { family, own, conditions, recipe }: Part,
   place: Place,
   written: Written,
   watched: readonly (Reads | null)[],
@@ -305,7 +325,9 @@ function sealOf(
   const whyAgain = scripts && whyNotRebuilt(own, scripts);
   if (whyAgain) return { whyAgain, entries: [] };
   const requirements = family.requirements?.(place, folders);
-  return { conditions, rewritten, entries, scripts, requirements };
+  const isWhole = recipe !== undefined && (place.ownCache.length === 0 ||
+    entriesOf({ ...place, ownCache: [] }, folders).length === entries.length);
+  return { conditions, rewritten, entries, scripts, requirements, ...isWhole && { recipe } };
 }
 
 function noteOf({ own, isKept, why }: Part, runsScripts: boolean): string {

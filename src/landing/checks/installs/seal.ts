@@ -29,7 +29,7 @@ export interface Seals {
   readonly writtenMs: number;
 }
 
-const FOLDER = "folder";
+export const FOLDER = "folder";
 
 export const sealPath = (checkout: string): string => `${checkout}.seal`;
 

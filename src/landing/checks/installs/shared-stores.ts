@@ -31,6 +31,14 @@ const PRIVATE: Partial<Record<Manager, StoreSettings>> = {
   bun: { variables: ["BUN_INSTALL_GLOBAL_STORE=0"], flags: ["--backend=copyfile"] },
 };
 
+/** The same for commands that agentq does not know, such as a `setup` or those of an agent. */
+export const PRIVATE_STORES: Readonly<Record<string, string>> = {
+  ...Object.fromEntries(
+    Object.values(PRIVATE).flatMap(({ variables }) => variables).map((one) => one.split("=")),
+  ),
+  UV_LINK_MODE: "copy",
+};
+
 /** What the shell of an install or a check runs first. Both need it, or a check's manager would install again. */
 export function storeVariables(installs: readonly Install[]): string {
   const variables = new Set(installs.flatMap(({ manager }) => PRIVATE[manager]?.variables ?? []));
