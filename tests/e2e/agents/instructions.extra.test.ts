@@ -60,6 +60,8 @@ scenario("every command in the instructions does what they say", async () => {
   const [ada, ben, cy, dan] = ["ada", "ben", "cy", "dan"].map((name) => addWorktree(main, name));
   const onBranch = (path) => git(origin.path, "show", `main:${path}`);
 
+  assert.equal((await follow(ada, "agentq warm --here")).outcome, "no-setup");
+
   // A landing, with a file that is left out.
   write(ada.dir, "text", "ada\n");
   write(ada.dir, "image", "\0ada");
