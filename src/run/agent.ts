@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { environmentWith } from "../git/repository/borrowed-login.ts";
+import { PRIVATE_STORES } from "../landing/checks/installs/shared-stores.ts";
 import { absolutePath } from "../platform/fs/directory.ts";
 import { writingTo } from "../platform/fs/durable.ts";
 import { commandHandler } from "../queuefs/command-handler.ts";
@@ -31,6 +32,7 @@ export async function startAgent(
   const { state, checks, agent } = options;
   const env = {
     ...environmentWith(source.login),
+    ...PRIVATE_STORES,
     // These would lead the agent's commands to the caller's clone.
     AGENTQ_REPO: undefined,
     AGENTQ_REMOTE: undefined,

@@ -9,6 +9,7 @@ import { startAgent } from "./agent.ts";
 import { holdsClaim, RENEWAL_MS, renewClaim } from "./claims.ts";
 import { newestTicket } from "./decide.ts";
 import { firstObstacle, readDependencies, retryDependants } from "./deferral.ts";
+import { provideDependencies } from "./dependencies.ts";
 import { type Ending, runJob, Stopped } from "./job.ts";
 import { readJob } from "./job-text.ts";
 import { isOwnTask, taskOrNull } from "./ownership.ts";
@@ -69,7 +70,11 @@ export async function deliver(
         .catch(() => {});
     const timer = task === null ? undefined : setInterval(() => renew(task.branch), RENEWAL_MS);
     try {
-      await startAgent(run, record.current.clone!, message, prompt, { ...context, attempt });
+      const notes = await provideDependencies(run, record.current, task?.branch, signal);
+      await startAgent(run, record.current.clone!, message, prompt + notes, {
+        ...context,
+        attempt,
+      });
     } catch (error) {
       if (error instanceof PauseRequest || isAgentqError(error)) throw error;
       throw new AgentFailure(error, isPermanent(error) || attempt >= maxAttempts);
