@@ -18,7 +18,7 @@ import { pathMatcher } from "../../settings/path-patterns.ts";
 import { isRuntimeFile } from "../../settings/runtime-files.ts";
 import { quietly } from "../../../platform/quietly.ts";
 import { digestOf } from "../checkouts/traits.ts";
-import { runtimesOf } from "../runs/runtimes.ts";
+import { runtimesOf } from "./runtimes.ts";
 import {
   acceptRebuild,
   addedPaths,

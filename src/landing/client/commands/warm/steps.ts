@@ -12,7 +12,7 @@ import { node } from "../../../checks/installs/node.ts";
 import { packagesOf } from "../../../checks/installs/node-packages.ts";
 import { familyOf, inFolder, recipeOf } from "../../../checks/installs/plan.ts";
 import { PRIVATE_STORES } from "../../../checks/installs/shared-stores.ts";
-import { runtimesOf } from "../../../checks/runs/runtimes.ts";
+import { runtimesOf } from "../../../checks/installs/runtimes.ts";
 import type { BranchConfig, Setup } from "../../../settings/branch-config.ts";
 import type { Install } from "../../../settings/install.ts";
 import { pathMatcher } from "../../../settings/path-patterns.ts";
