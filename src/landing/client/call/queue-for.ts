@@ -8,7 +8,8 @@ import { assertBranchIsClear, branchOfNumbers, ownBranches, whichBranch } from "
 import { chooseQueue, type QueueFacts } from "./choose-queue.ts";
 import { type Context, onBranch } from "./context.ts";
 import { continuedTask } from "./continued-task.ts";
-import { configuredBranch, heldTask, lineOf } from "./line.ts";
+import { configuredBranch } from "./inventory.ts";
+import { heldTask, lineOf } from "./line.ts";
 import { assertNumberStands } from "./lost-number.ts";
 import type { Call } from "./options.ts";
 import { type LandingSession, openSession } from "./session.ts";

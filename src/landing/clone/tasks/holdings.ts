@@ -15,9 +15,14 @@ import { newCommits } from "../../integrate/provenance/landed.ts";
 import { type Lineage, lineagesOf } from "../../integrate/provenance/originals.ts";
 import { rebased } from "../../integrate/provenance/own-changes.ts";
 import { partsOf } from "../../integrate/provenance/parts.ts";
-import { type CloneHistory, cloneHistory, isFirstHand } from "../../integrate/provenance/reflog.ts";
+import {
+  type CloneHistory,
+  cloneHistory,
+  isFirstHand,
+  rewrittenCommits,
+} from "../../integrate/provenance/reflog.ts";
 import type { Form } from "./relate.ts";
-import { isOnBranch, type Task, taskState } from "./task.ts";
+import { isOnBranch, lastTicket, type Task, taskState } from "./task.ts";
 
 /** Only this many of a candidate's newest commits are examined. */
 const MAX_COMMITS = 1024;
@@ -39,6 +44,28 @@ export const holds = ({ objects }: Repository, commit: Oid, ancestor: Oid): bool
 
 export const isMerge = ({ objects }: Repository, commit: Oid): boolean =>
   orElse(false, () => parentsOf(objects, commit).length > 1);
+
+/** The task's newest commit, and what that has become on the branch. */
+export const currentVersions = (
+  task: Task,
+): Oid[] => [task.head, lastTicket(task).landed ?? task.head];
+
+/** Whether a commit has the task as it was last submitted, or as it landed. */
+export const hasTask = (clone: Repository, commit: Oid | null, task: Task): boolean =>
+  commit !== null && currentVersions(task).some((oid) => holds(clone, commit, oid));
+
+/** Returns how a commit with these parents would have a task's newest commit. Only the first can rewrite it. */
+export function formsIn(
+  clone: Repository,
+  parents: readonly Oid[],
+  upstream: Oid | null,
+): (task: Task) => "same" | "rewritten" | "absent" {
+  const rewritten = orElse(new Set<Oid>(), () => rewrittenCommits(clone, parents[0]!, upstream));
+  return ({ head }) => {
+    if (rewritten.has(head)) return "rewritten";
+    return parents.some((one) => holds(clone, one, head)) ? "same" : "absent";
+  };
+}
 
 /** The commits that the candidate would add, as far as the clone knows, parents first. */
 export function unlandedCommits(

@@ -1,13 +1,13 @@
 /** Finds out whether a merge or a rebase has committed more than the resolution of its conflicts. */
 
-import { asBuffer } from "../../../../git/objects/oid.ts";
-import { type Oid } from "../../../../git/types.ts";
-import { isRegular } from "../../../../merge/entry.ts";
-import { type TreeMerge } from "../../../../merge/merge-trees.ts";
-import { type Overlay } from "../../../../merge/overlay.ts";
-import { changesOnlyConflicts, hasOnlyLinesOf } from "../../../../merge/resolved-text.ts";
-import { treePaths } from "../../../../merge/tree-paths.ts";
-import { type MergeOptions } from "../../../../merge/types.ts";
+import { asBuffer } from "../../../git/objects/oid.ts";
+import { type Oid } from "../../../git/types.ts";
+import { isRegular } from "../../../merge/entry.ts";
+import { type TreeMerge } from "../../../merge/merge-trees.ts";
+import { type Overlay } from "../../../merge/overlay.ts";
+import { changesOnlyConflicts, hasOnlyLinesOf } from "../../../merge/resolved-text.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { type MergeOptions } from "../../../merge/types.ts";
 
 /**
  * The paths in which `tree` has an edit of its own. Choosing among the lines of a conflict is not one.

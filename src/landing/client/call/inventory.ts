@@ -1,0 +1,43 @@
+/** Gives a call its view of the worktree, from which clone/inventory/ reads the facts. */
+import type { Repository } from "../../../git/repository/repository.ts";
+import { onDemand } from "../../../platform/on-demand.ts";
+import type { View } from "../../clone/inventory/inventory.ts";
+import { lastNamedBranch, lastSeenHead } from "../../clone/working-copy/last-seen-default.ts";
+import { defaultBranchIn } from "../../queue/chain/default-branch.ts";
+import type { Context } from "./context.ts";
+import { printableRemote, worktreeName } from "./session.ts";
+import { tasksOf } from "./tasks.ts";
+
+/** @param usual replaces the call's branch, or the default one as the clone last saw it */
+export function viewOf(context: Context, usual?: string | null): View {
+  const remote = printableRemote(context);
+  return onDemand<View>({
+    clone: () => context.repository(),
+    tasks: () => tasksOf(context).list(),
+    remote: () => context.remote,
+    isOfOrigin: () => (task) => task.remote === remote && task.namespace === context.namespace,
+    worktree: () => worktreeName(context),
+    usual: () => usual ?? context.branch ?? lastSeenUsual(context),
+    isUsualDefault: () => context.branch === null,
+  });
+}
+
+export const configuredBranch = ({ config }: Repository): string | null =>
+  process.env.AGENTQ_BRANCH || config.get("agentq.branch") || null;
+
+function lastSeenUsual(context: Context): string | null {
+  const clone = context.repository();
+  const named = configuredBranch(clone) ?? lastNamedBranch(clone, printableRemote(context));
+  if (named) return named;
+  const known = lastSeenHead(clone, context.remote);
+  // After a rename, `git fetch --prune` leaves it pointing to nothing.
+  return known && clone.refs.get(`refs/remotes/${context.remote}/${known}`) ? known : null;
+}
+
+/** The branch that a command means in this clone if nothing names one. */
+export async function usualBranch(context: Context): Promise<string> {
+  const known = lastSeenUsual(context);
+  if (known !== null) return known;
+  const origin = await context.origin();
+  return defaultBranchIn(await origin.refs(["refs/heads/main"], context.signal)).branch;
+}

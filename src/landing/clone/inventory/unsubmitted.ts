@@ -1,0 +1,43 @@
+/** Decides, without I/O, which commits of an inventory are left to submit, and whether they are the agent's work. */
+import type { Arrival, Commit, Gap, Head, Work } from "./inventory.ts";
+
+export const unsubmittedIn = ({ commits }: Gap): Commit[] =>
+  commits.filter(({ isSubmitted }) => !isSubmitted);
+
+/** A worktree may have worked for several branches. Its work is taken to be for the one that it leaves the least for. */
+export function closestGap<G extends Gap>(gaps: readonly G[]): G {
+  return gaps.toSorted((a, b) =>
+    unsubmittedIn(a).length - unsubmittedIn(b).length || a.commits.length - b.commits.length
+  )[0]!;
+}
+
+/** Every fresh clone is there, whatever branch the team works on. */
+const followsOriginHead = (head: Head): boolean => head.isOnOriginHead && !head.isMergedHere;
+
+/** @param wasSubmitted a submit of the work has stopped, so the agent has not only read it */
+export function leftToSubmit({ head, gaps }: Work, wasSubmitted = false): Commit[] {
+  const commits = unsubmittedIn(closestGap(gaps));
+  return commits.length === 0 || wasSubmitted || !followsOriginHead(head) ? commits : [];
+}
+
+/** Whether the work is just as it was fetched, and is by others or on the origin's HEAD. Leaving it loses nothing. */
+export function isOnlyRead({ head, gaps }: Work): boolean {
+  if (followsOriginHead(head)) return true;
+  const { commits } = closestGap(gaps);
+  return !head.isMergedHere && !commits.some(({ isByUser }) => isByUser) &&
+    commits.every(({ isFetched }) => isFetched) && head.isFetched;
+}
+
+/** Whether the clone has fetched all the commits, and has at most rebased them. */
+export const areFetched = (commits: readonly Commit[]): boolean =>
+  commits.every(({ original }) => original.source.is === "fetched");
+
+/**
+ * A commit of the usual branch does not count, because every worktree merges those to stay up to date.
+ * @param pulled the branches for which a `git pull` counts too
+ */
+export function isMergedByName(commit: Arrival, pulled: readonly string[] = []): boolean {
+  return commit.merges.some((merge) =>
+    merge.by === "name" || merge.by === "pull" && pulled.includes(merge.branch)
+  ) && !commit.isOnUsual;
+}
