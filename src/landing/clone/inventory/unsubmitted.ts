@@ -4,11 +4,11 @@ import type { Arrival, Commit, Gap, Head, Work } from "./inventory.ts";
 export const unsubmittedIn = ({ commits }: Gap): Commit[] =>
   commits.filter(({ isSubmitted }) => !isSubmitted);
 
-/** A worktree may have worked for several branches. Its work is taken to be for the one that it leaves the least for. */
+/** A worktree may have worked for several branches. Its work is for one that has it all, or else for the one that lacks the least. */
 export function closestGap<G extends Gap>(gaps: readonly G[]): G {
-  return gaps.toSorted((a, b) =>
-    unsubmittedIn(a).length - unsubmittedIn(b).length || a.commits.length - b.commits.length
-  )[0]!;
+  const sorted = gaps.toSorted((a, b) => a.commits.length - b.commits.length);
+  if (sorted.length === 1) return sorted[0]!;
+  return sorted.find((gap) => unsubmittedIn(gap).length === 0) ?? sorted[0]!;
 }
 
 /** Every fresh clone is there, whatever branch the team works on. */

@@ -9,7 +9,7 @@ import type { Context } from "../../call/context.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
 import { diffFiles } from "../../../clone/working-copy/diff.ts";
-import { type Fork, forkOf } from "./unlanded.ts";
+import { type Fork, forkOf } from "../../../clone/inventory/fork.ts";
 import { mergeCommits } from "../../../../merge/merge-commits.ts";
 import { mergeOptionsAt, summaryOf } from "../../../integrate/provenance/commits.ts";
 import { scratchCommit } from "../../../integrate/provenance/replay.ts";

@@ -1,14 +1,14 @@
 /** What a commit has beyond a branch. Work that landed by a squash or a rebase counts as merged. */
-import { commitsBetween, mergeBases } from "../../../../git/history/history.ts";
-import type { Oid } from "../../../../git/types.ts";
-import { mergeCommits } from "../../../../merge/merge-commits.ts";
-import { type Overlay, overlay } from "../../../../merge/overlay.ts";
-import type { LandingSession } from "../../call/session.ts";
-import { mergeOptionsAt, summaryOf } from "../../../integrate/provenance/commits.ts";
-import { findRewrites, withRewrites } from "../../../integrate/provenance/landed.ts";
-import { recordsOf } from "../../../integrate/provenance/queue.ts";
-import { scratchCommit } from "../../../integrate/provenance/replay.ts";
-import type { WorkingObjects } from "../../../queue/objects/working-objects.ts";
+import { commitsBetween, mergeBases } from "../../../git/history/history.ts";
+import type { Oid } from "../../../git/types.ts";
+import { mergeCommits } from "../../../merge/merge-commits.ts";
+import { type Overlay, overlay } from "../../../merge/overlay.ts";
+import { mergeOptionsAt, summaryOf } from "../../integrate/provenance/commits.ts";
+import { findRewrites, withRewrites } from "../../integrate/provenance/landed.ts";
+import { recordsOf } from "../../integrate/provenance/queue.ts";
+import { scratchCommit } from "../../integrate/provenance/replay.ts";
+import type { WorkingObjects } from "../../queue/objects/working-objects.ts";
+import type { QueueView } from "../tasks/ledger/read.ts";
 
 export interface Fork {
   readonly history: Overlay;
@@ -21,7 +21,7 @@ export interface Fork {
 /** Finds where `head` left the history of `tip`. */
 export async function forkOf(
   objects: WorkingObjects,
-  { queue, snapshot }: Pick<LandingSession, "queue" | "snapshot">,
+  { queue, snapshot }: QueueView,
   { tip, head, below = [] }: {
     readonly tip: Oid;
     readonly head: Oid;

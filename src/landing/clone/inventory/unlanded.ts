@@ -1,0 +1,87 @@
+/** Asks the origin what its branches lack. The clone may not know of a landing, as through a pull request. */
+import type { Oid } from "../../../git/types.ts";
+import { mergeCommits } from "../../../merge/merge-commits.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
+import { commitInfo } from "../../../git/history/history.ts";
+import { mergeOptionsAt, parentsOf, summaryOf } from "../../integrate/provenance/commits.ts";
+import { newCommits } from "../../integrate/provenance/landed.ts";
+import type { WorkingObjects } from "../../queue/objects/working-objects.ts";
+import type { QueueView } from "../tasks/ledger/read.ts";
+import type { Task } from "../tasks/task.ts";
+import { readClaims } from "./claims.ts";
+import { readCommits } from "./commits.ts";
+import { forkOf } from "./fork.ts";
+import type { Gap, View } from "./inventory.ts";
+import { tasksFor } from "./read.ts";
+import { possibleBranches } from "./target.ts";
+import { closestGap } from "./unsubmitted.ts";
+
+export interface Unlanded {
+  readonly branch: string;
+  /** Parents first. A merge that only caught up with the branch is not among them. */
+  readonly commits: readonly Oid[];
+  /** The files that they change, as byte strings. */
+  readonly paths: readonly string[];
+}
+
+export interface OriginAccess {
+  readonly objects: WorkingObjects;
+  queueOf(branch: string): Promise<QueueView>;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * What HEAD has beyond the branch that it is closest to.
+ * @param counts limits the tasks whose commits count as submitted
+ */
+export async function gapAtOrigin(
+  view: View,
+  { objects, queueOf, signal }: OriginAccess,
+  counts: (task: Task) => boolean = () => true,
+): Promise<Gap & Pick<Unlanded, "paths">> {
+  const [claims, head] = [readClaims(view), view.clone.head().oid];
+  const gaps: (Gap & Pick<Unlanded, "paths">)[] = [];
+  for (const branch of possibleBranches(claims)) {
+    if (head === null) return { branch, commits: [], paths: [] };
+    const { commits, paths } = await findUnlanded(objects, await queueOf(branch), head, signal);
+    const scope = { branch, tasks: tasksFor(view, claims, branch).filter(counts), isOfHead: true };
+    gaps.push({ branch, paths, commits: readCommits(view, scope, commits) });
+  }
+  return closestGap(gaps);
+}
+
+/** What `head` has that the queue's branch lacks. */
+export async function findUnlanded(
+  objects: WorkingObjects,
+  opened: QueueView,
+  head: Oid,
+  signal: AbortSignal,
+): Promise<Unlanded> {
+  const { queue: { names: { branchName: branch } }, snapshot: { tip } } = opened;
+  if (tip === null) return { branch, commits: allCommits(objects, head), paths: [] };
+  await objects.ensure([tip], signal);
+  const { history, tree } = await forkOf(objects, opened, { tip, head }, signal);
+
+  function isAutomaticMerge(commit: Oid): boolean {
+    const [ours, theirs, third] = parentsOf(objects, commit);
+    if (theirs === undefined || third !== undefined) return false;
+    const options = { ...mergeOptionsAt(history, tip!), allowUnrelated: true };
+    return mergeCommits(history, ours!, theirs, options).tree === summaryOf(objects, commit).tree;
+  }
+
+  return await objects.withLazyFetch(() => ({
+    branch,
+    commits: newCommits(history, tip, head).filter((commit) => !isAutomaticMerge(commit)),
+    paths: treePaths(history).differences(tree, summaryOf(objects, head).tree).map(({ path }) =>
+      path
+    ),
+  }), signal);
+}
+
+function allCommits(objects: WorkingObjects, head: Oid): Oid[] {
+  const all = new Set([head]);
+  for (const commit of all) {
+    commitInfo(objects, commit).parents.forEach((parent) => all.add(parent));
+  }
+  return [...all].reverse();
+}
