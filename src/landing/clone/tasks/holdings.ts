@@ -54,6 +54,29 @@ export const currentVersions = (
 export const hasTask = (clone: Repository, commit: Oid | null, task: Task): boolean =>
   commit !== null && currentVersions(task).some((oid) => holds(clone, commit, oid));
 
+const submittedVersions = ({ head, tickets }: Task): Oid[] => [
+  head,
+  ...tickets.map(({ candidate }) => candidate),
+];
+
+/** Whether a commit contains any version of a task that was ever submitted. */
+export const holdsTask = ({ objects }: Repository, commit: Oid, task: Task): boolean =>
+  submittedVersions(task).some((oid) => objects.has(oid) && isAncestor(objects, oid, commit));
+
+/** The last of these tasks that `head` has beyond `tip`, and the version that it has. */
+export function topTask(
+  { objects }: Repository,
+  tasks: readonly Task[],
+  tip: Oid,
+  head: Oid,
+): { task: Task; base: Oid } | null {
+  const owners = new Map(
+    tasks.flatMap((task) => submittedVersions(task).map((oid) => [oid, task] as const)),
+  );
+  const base = newCommits(objects, tip, head).findLast((oid) => owners.has(oid));
+  return base === undefined ? null : { task: owners.get(base)!, base };
+}
+
 /** Returns how a commit with these parents would have a task's newest commit. Only the first can rewrite it. */
 export function formsIn(
   clone: Repository,
