@@ -1,7 +1,12 @@
 /** Gives a call its view of the worktree, from which clone/inventory/ reads the facts. */
+import { spell } from "../../../advice/spell.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { onDemand } from "../../../platform/on-demand.ts";
+import { reopenedIn } from "../../clone/inventory/continued.ts";
+import { readDeclared } from "../../clone/inventory/declared.ts";
 import type { View } from "../../clone/inventory/inventory.ts";
+import { declaredBranch } from "../../clone/inventory/target.ts";
+import type { Task } from "../../clone/tasks/task.ts";
 import { lastNamedBranch, lastSeenHead } from "../../clone/working-copy/last-seen-default.ts";
 import { defaultBranchIn } from "../../queue/chain/default-branch.ts";
 import type { Context } from "./context.ts";
@@ -40,4 +45,18 @@ export async function usualBranch(context: Context): Promise<string> {
   if (known !== null) return known;
   const origin = await context.origin();
   return defaultBranchIn(await origin.refs(["refs/heads/main"], context.signal)).branch;
+}
+
+/** The task that this worktree is repairing. */
+export const reopenedTask = (context: Context): Task | undefined => reopenedIn(viewOf(context));
+
+/**
+ * The `sync` to suggest in a report on a task of `branch`. It names that branch only if HEAD is known to be for it, because
+ * it would otherwise merge one branch into the work for another.
+ */
+export function syncOfHead(context: Context, branch: string): string {
+  const clone = context.repositoryOrNull();
+  if (!clone?.workTree) return spell("sync");
+  const isForBranch = declaredBranch(readDeclared(clone, context.remote)) === branch;
+  return spell("sync", isForBranch ? undefined : { branch: null });
 }

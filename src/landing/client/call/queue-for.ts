@@ -1,55 +1,66 @@
 /**
  * Gives a command the call on the queue that its subject belongs to. The branch of that call is constant.
- * choose-queue.ts has the rule. `assertBranchIsClear` follows as a second step, because it needs the origin.
+ * clone/inventory/target.ts has the rule. `assertBranchIsClear` follows as a second step, because it needs the origin.
  */
 import { withCallerFlags } from "../../../advice/spell.ts";
 import { isAgentqError } from "../../../errors.ts";
-import { assertBranchIsClear, branchOfNumbers, ownBranches, whichBranch } from "./branch.ts";
-import { chooseQueue, type QueueFacts } from "./choose-queue.ts";
+import type { Oid } from "../../../git/types.ts";
+import { type About, readClaims } from "../../clone/inventory/claims.ts";
+import { type Given, type Target, targetOf } from "../../clone/inventory/target.ts";
+import { hasSwitchJournal } from "../../clone/working-copy/switch/notes.ts";
+import { assertBranchIsClear, ownBranches, whichBranch } from "./branch.ts";
 import { type Context, onBranch } from "./context.ts";
-import { continuedTask } from "./continued-task.ts";
-import { configuredBranch } from "./inventory.ts";
-import { heldTask, lineOf } from "./line.ts";
+import { configuredBranch, usualBranch, viewOf } from "./inventory.ts";
 import { assertNumberStands } from "./lost-number.ts";
+import { unlessFailed } from "./optional.ts";
 import type { Call } from "./options.ts";
-import { type LandingSession, openSession } from "./session.ts";
+import { type LandingSession, openSession, reaches } from "./session.ts";
 
-export type Subject =
-  /** Work that may land. `names` is the task that the caller says it repairs or builds on. */
-  | {
-    readonly is: "commit";
-    readonly revision?: string | undefined;
-    readonly names?: string | number | undefined;
-  }
-  /** The commits that `sync --set-aside` keeps. They no longer continue the task that it drops. */
-  | { readonly is: "rest" }
-  /** The worktree, whatever its commits are: a job's key, or work that is rewritten or dropped. */
-  | { readonly is: "worktree" }
-  /** The number of a task that is not this clone's. */
-  | { readonly is: "number" };
-
-async function factsOf(context: Call<unknown>, subject: Subject): Promise<Partial<QueueFacts>> {
-  if (subject.is === "number") {
-    const branch = await branchOfNumbers(context);
-    return branch === null ? {} : { line: { branch, rival: null } };
-  }
-  const { revision = "HEAD", names } = subject.is === "commit" ? subject : {};
-  const line = await lineOf(context, revision);
-  if (line || subject.is === "worktree" || context.namesBranch && context.branch !== null) {
-    return { line };
-  }
-  const isContinued = subject.is === "commit" && context.branch === null;
-  const task = isContinued ? continuedTask(context, revision, names) : undefined;
-  return task ? { task } : { held: await heldTask(context, revision) };
+export interface Subject extends About {
+  readonly is: Given["about"];
 }
 
-function decide(context: Call<unknown>, facts: Partial<QueueFacts>): string | null {
-  const given = context.branch;
-  const isNamed = context.namesBranch === true && given !== null;
-  const choice = chooseQueue({ given, isNamed, ...facts });
-  if ("question" in choice) throw whichBranch(choice.question, choice.branches, choice.conditions);
-  if (choice.reason) context.progress.line(choice.reason);
-  return choice.branch;
+/** @throws `usage` if the subject may belong to either of two branches */
+async function branchFor(context: Call<unknown>, subject: Subject): Promise<string | null> {
+  const { branch } = context;
+  if (context.repositoryOrNull() === null) return branch;
+  if (subject.is !== "number") await finishSwitch(context);
+
+  const isNamed = context.namesBranch === true && branch !== null;
+  const decide = (usual?: string | null): Target =>
+    targetOf(readClaims(viewOf(context, usual), subject), { branch, isNamed, about: subject.is });
+  let target = decide();
+  if ("branch" in target && target.needsUsual) {
+    // Without an answer, the admission looks for another branch's work once the origin is back.
+    target = decide(await unlessFailed(context, null, () => usualBranch(context)));
+  }
+  if ("branch" in target) {
+    if (target.reason) context.progress.line(target.reason);
+    return target.branch;
+  }
+  if (target.unlessLanded && await isOnOrigin(context, target.unlessLanded)) return branch;
+  throw whichBranch(target.question, target.branches, target.conditions);
+}
+
+/** A switch that was killed may have left the worktree's line outdated. */
+async function finishSwitch(context: Context): Promise<void> {
+  const clone = context.repository();
+  if (!clone.workTree || !hasSwitchJournal(clone)) return;
+  const { openWorkingCopy } = await import("../../clone/working-copy/state.ts");
+  for (const warning of openWorkingCopy(clone).warnings) context.progress.warn(warning);
+}
+
+/** The clone's copy of the branch may be old or missing. False if the origin cannot tell. */
+function isOnOrigin(
+  context: Context,
+  { branch, commit }: { readonly branch: string; readonly commit: Oid },
+): Promise<boolean> {
+  const ref = `refs/heads/${branch}`;
+  return unlessFailed(context, false, async () => {
+    const origin = await context.origin();
+    const tip = (await origin.refs([ref], context.signal)).refs.get(ref);
+    return tip !== undefined && await reaches(context, origin, tip, commit);
+  });
 }
 
 /** Runs `work` so that its hints name the call's branch. */
@@ -65,8 +76,7 @@ export async function queueFor<Document>(
   context: Call<Document>,
   subject: Subject,
 ): Promise<Call<Document>> {
-  const call = context as Call<unknown>;
-  return onBranch(context, decide(call, await factsOf(call, subject)));
+  return onBranch(context, await branchFor(context as Call<unknown>, subject));
 }
 
 /** The branches that a submit of HEAD without `--branch` would ask about. Empty if it would not ask, or if that is unknown. */
@@ -111,10 +121,11 @@ export async function inQueueOfTicket<Document, T>(
   },
   work: (call: Call<Document>, session: LandingSession) => Promise<T>,
 ): Promise<T> {
-  const asked = context as Call<unknown>;
   const tickets = await ownBranches(context, ticket);
-  const facts = tickets.length > 0 ? { tickets } : await factsOf(asked, { is: "number" });
-  const call = onBranch(context, decide(asked, facts));
+  // Two entries may be one branch, which only the origin can tell.
+  const call = tickets.length === 0
+    ? await queueFor(context, { is: "number" })
+    : onBranch(context, tickets.length === 1 ? tickets[0]! : null);
   const session = opened && call.branch === context.branch
     ? opened
     : await withBranchOf(call, () => openSession(call, options));

@@ -24,20 +24,22 @@ export interface About {
 }
 
 export function readClaims(view: View, { revision = "HEAD", names }: About = {}): Claims {
-  const { clone, remote, usual } = view;
-  const { line, tracked } = readDeclared(clone, remote);
+  const { clone, remote } = view;
+  const declared = once(() => readDeclared(clone, remote));
   const isOfHead = once(() => clone.workTree !== null && isInHead(clone, revision));
   return onDemand<Claims>({
-    usual: () => usual,
-    line: () => line !== null && isOfHead() ? line : null,
-    tracked: () => tracked,
+    usual: () => view.usual,
+    line: () => declared().line !== null && isOfHead() ? declared().line : null,
+    tracked: () => declared().tracked,
     isDefaultNamed: () => lastNamedBranch(clone, redactUrl(remote)) !== null,
     originHead: () => lastSeenHead(clone, remote),
     rivalOfLine: () => rivalOfLine(view),
     served: () =>
-      view.tasks.filter((task) => isOwn(view, task)).flatMap(({ branch }) => branch ?? usual ?? []),
+      view.tasks.filter((task) => isOwn(view, task)).flatMap(({ branch }) =>
+        branch ?? view.usual ?? []
+      ),
     held() {
-      const held = heldTasks(view, line ?? usual);
+      const held = heldTasks(view, declared().line ?? view.usual);
       return held.length > 0 && isOfHead() ? held : [];
     },
     continued: () => continuedTask(view, revision, names),

@@ -136,3 +136,12 @@ export interface ContinuedTask {
   /** The branch that the commit is for if it is new work after all. */
   readonly rival: string | null;
 }
+
+/** The origin's branch that HEAD tracks, if that is not the default one. */
+export interface Upstream {
+  readonly name: string;
+  /** HEAD's branch began in this clone, which then made the upstream by pushing it. */
+  readonly beganHere: boolean;
+  /** The clone got it by a fetch, with commits that the default branch lacks. */
+  readonly hasOthersWork: boolean;
+}

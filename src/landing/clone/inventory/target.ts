@@ -1,5 +1,6 @@
 /** Decides, without I/O, which branch HEAD is for. Every command asks here. */
-import type { Claims, Declared, HeldTask } from "./inventory.ts";
+import type { Oid } from "../../../git/types.ts";
+import type { Claims, Declared, HeldTask, Upstream } from "./inventory.ts";
 
 export interface Given {
   /** The branch that the call has, from a flag, the environment or git's configuration. */
@@ -20,12 +21,22 @@ export interface Doubt {
   readonly branches: readonly string[];
   /** For each branch, a sentence that says when it is the answer. */
   readonly conditions?: readonly string[];
-  /** There is no doubt if the usual branch has this task after all. Only the origin knows. */
-  readonly unlessLanded?: HeldTask;
+  /** There is no doubt if this branch has this commit after all. Only the origin knows. */
+  readonly unlessLanded?: { readonly branch: string; readonly commit: Oid };
+  /** Work for the default branch would take along the commits of this one. */
+  readonly takesAlong?: string;
 }
 
-/** Null is the default branch. `reason` is a line of progress. */
-export type Target = { readonly branch: string | null; readonly reason?: string } | Doubt;
+export interface Choice {
+  /** Null is the default branch. */
+  readonly branch: string | null;
+  /** A line of progress. */
+  readonly reason?: string;
+  /** The answer may change once the origin has named the usual branch. */
+  readonly needsUsual?: boolean;
+}
+
+export type Target = Choice | Doubt;
 
 /** The branch that a call goes to. */
 export function targetOf(claims: Claims, { branch: given, isNamed, about }: Given): Target {
@@ -42,7 +53,11 @@ export function targetOf(claims: Claims, { branch: given, isNamed, about }: Give
   if (line !== null || about === "worktree" || about === "number") return { branch: given };
 
   const task = about === "commit" && given === null ? claims.continued : null;
-  if (task === null) return doubtAboutHeld(claims, given) ?? { branch: given };
+  if (task === null) {
+    if (!claims.held.some(({ isOwn }) => isOwn)) return { branch: given };
+    if (claims.usual === null) return { branch: given, needsUsual: true };
+    return doubtAboutHeld(claims, claims.usual, given) ?? { branch: given };
+  }
   if (task.rival === null) {
     return { branch: task.branch, reason: `${task.label} is for the branch ${task.branch}` };
   }
@@ -56,10 +71,9 @@ export function targetOf(claims: Claims, { branch: given, isNamed, about }: Give
  * A submit binds no worktree, so more work on top of a task of another branch may be meant for either. A release is no such
  * task, because the usual branch has its commits. Nor is one that was merged into work on the usual branch.
  */
-function doubtAboutHeld(claims: Claims, given: string | null): Doubt | null {
-  const { usual, tracked } = claims;
-  // Without the usual branch's name, the admission looks for another branch's work once the origin is back.
-  if (usual === null || tracked === usual) return null;
+function doubtAboutHeld(claims: Claims, usual: string, given: string | null): Doubt | null {
+  const { tracked } = claims;
+  if (tracked === usual) return null;
   const task = claims.held.findLast((one) =>
     one.isOwn && !(one.hasHome && one.arrival === "merge") && !one.isCovered
   );
@@ -79,8 +93,48 @@ function doubtAboutHeld(claims: Claims, given: string | null): Doubt | null {
         one === usual ? `, and ${label} belongs there too` : ofUsual
       }.`
     ),
-    unlessLanded: task,
+    unlessLanded: { branch: usual, commit: task.head },
   };
+}
+
+/** What the origin says about HEAD's upstream and the default branch. */
+export interface OriginFacts {
+  readonly usual: string;
+  /** The settings name the default branch. */
+  readonly isNamed: boolean;
+  readonly hasUsual: boolean;
+  readonly hasUpstream: boolean;
+  readonly upstreamHasQueue: boolean;
+  /** The upstream was deleted, and the default branch lacks what landed there. */
+  readonly hasLostWork: boolean;
+}
+
+/**
+ * The second step for a call that goes to the default branch. Work that is based on another branch with a queue, such as
+ * `next`, would bring all of that branch along. A feature branch has no queue, but neither has a release branch at first.
+ */
+export function doubtAboutUpstream(upstream: Upstream, origin: OriginFacts): Doubt | null {
+  const { name } = upstream;
+  const { usual } = origin;
+  const ask = (fact: string, branches = [name, usual]): Doubt => ({
+    question: `HEAD tracks ${name}, ${fact}`,
+    branches,
+  });
+  if (origin.hasLostWork) {
+    return ask(`which was deleted, and ${usual} lacks what landed there`, [usual]);
+  }
+  // The branch was renamed, or merged and deleted.
+  if (!origin.hasUpstream) return null;
+  if (origin.upstreamHasQueue) {
+    return ask(`which has a queue of its own, but the default branch is ${usual}`);
+  }
+  if (origin.isNamed && !upstream.beganHere) return ask(`but the default branch is ${usual}`);
+  // A default branch that does not exist is no answer. The command reports that it is missing.
+  if (!origin.hasUsual) return null;
+  if (upstream.hasOthersWork) {
+    return { ...ask(`whose commits from other clones would go to ${usual} too`), takesAlong: name };
+  }
+  return null;
 }
 
 /** The branch that the user has said HEAD is for, if any. */

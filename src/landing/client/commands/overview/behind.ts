@@ -34,12 +34,12 @@ export async function lagOfWorktree(
     inputs.push(["there", merging]);
     if (existsSync(merging)) return { isBehind: false, inputs };
 
-    const { currentLine, lastSeenTip, trackedBy } = await import(
-      "../../../clone/working-copy/switch/lines.ts"
-    );
+    const { readDeclared } = await import("../../../clone/inventory/declared.ts");
+    const { declaredBranch } = await import("../../../clone/inventory/target.ts");
+    const { lastSeenTip } = await import("../../../clone/working-copy/switch/lines.ts");
     const { notesPath, readNotes } = await import("../../../clone/working-copy/switch/notes.ts");
     const { trackingRefOf } = await import("../../../clone/working-copy/tracking.ts");
-    const own = currentLine(clone, remote)?.branch ?? trackedBy(clone, remote, local);
+    const own = declaredBranch(readDeclared(clone, remote));
     // With a URL for a remote, the queue may be that of another project.
     const isTracked = lastSeenTip(clone, remote, branchName) !== null;
     inputs.push(

@@ -14,7 +14,7 @@ import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { mergeOptionsAt } from "../../../integrate/provenance/commits.ts";
 import { repairMessage } from "../../submission/prepare/repair-commit.ts";
-import { reopenedTask } from "../../call/continued-task.ts";
+import { reopenedTask } from "../../call/inventory.ts";
 import { ownChange, taskHistory } from "../../../clone/tasks/change.ts";
 import { argumentFor, describeTask } from "../../../clone/tasks/naming.ts";
 import { hasFailedCheck } from "../../../clone/tasks/task.ts";

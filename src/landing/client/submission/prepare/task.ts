@@ -1,7 +1,7 @@
 /** What a submit takes from a task's record before it has opened a queue. */
 import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
-import { reopenedTask } from "../../call/continued-task.ts";
+import { reopenedTask } from "../../call/inventory.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { taskState } from "../../../clone/tasks/task.ts";
 

@@ -13,7 +13,7 @@ import type { Ledger, SharedTask } from "../../../clone/tasks/ledger/derive.ts";
 import type { Reader } from "../../../clone/tasks/ledger/document.ts";
 import type { LedgerOptions, QueueView } from "../../../clone/tasks/ledger/read.ts";
 import type { Recalled, Selection } from "../../../clone/tasks/ledger/recall.ts";
-import { currentLine } from "../../../clone/working-copy/switch/lines.ts";
+import { readDeclared } from "../../../clone/inventory/declared.ts";
 import { listTasks } from "../../call/tasks.ts";
 
 const ledgerOptionsOf = (context: Context): LedgerOptions => ({
@@ -93,7 +93,7 @@ export function mayBeShared({ queue: newest }: Snapshot): boolean {
 export function flagsForNumbers(context: Context, { names, isDefault }: Queue): Flags {
   const clone = context.repositoryOrNull();
   const tasks = listTasks(context);
-  const isOnLine = clone?.workTree && currentLine(clone, context.remote) !== null;
+  const isOnLine = clone !== null && readDeclared(clone, context.remote).line !== null;
   return isDefault && !isOnLine && tasks.every((task) => task.isDefault)
     ? {}
     : { branch: names.branchName };

@@ -1,35 +1,10 @@
-/** The two pure rules that give a call its branch. */
+/** The pure rules that find the default branch. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { chooseQueue } from "../../../src/landing/client/call/choose-queue.ts";
 import { nextCopy } from "../../../src/landing/client/call/next-copy.ts";
 import { parseBranchConfig } from "../../../src/landing/settings/branch-config.ts";
 import { decideDefaultBranch } from "../../../src/landing/settings/default-branch.ts";
 import { parseBranchSetting } from "../../../src/landing/settings/named-branch.ts";
-
-test("a flag wins over a line, a line over the configuration, and that over tasks and tickets", () => {
-  const line = { branch: "line", rival: null };
-  const task = { label: "task 1", branch: "task" };
-  for (
-    const [facts, expected] of [
-      [{}, null],
-      [{ given: "flag", isNamed: true, line, task, tickets: ["ticket"] }, "flag"],
-      [{ given: "config", line, task }, "line"],
-      [{ given: "line", line: { ...line, rival: "main" } }, "line"],
-      [{ line: { ...line, rival: "main" } }, ["main", "line"]],
-      [{ given: "config", task, tickets: ["ticket"] }, "config"],
-      [{ task }, "task"],
-      [{ given: "config", held: { ...task, usual: "config" } }, ["task", "config"]],
-      [{ held: { ...task, usual: "dev", hasUsual: true } }, ["dev", "task"]],
-      [{ task: { ...task, rival: "dev" } }, ["dev", "task"]],
-      [{ tickets: ["ticket"] }, "ticket"],
-      [{ tickets: ["ticket", null] }, null],
-    ]
-  ) {
-    const choice = chooseQueue({ given: null, isNamed: false, ...facts });
-    assert.deepEqual(choice.branches ?? choice.branch, expected, JSON.stringify(facts));
-  }
-});
 
 /** Each branch has the name in its settings, "" for settings without one, or null for no settings. */
 const DEFAULTS = [
