@@ -5,8 +5,10 @@ export function once<T>(compute: () => T): () => T {
   return () => (computed ??= { value: compute() }).value;
 }
 
+export type Fields<T> = { readonly [K in keyof T]-?: () => T[K] };
+
 /** An object that reads like plain data, and computes each field at most once. */
-export function onDemand<T extends object>(fields: { readonly [K in keyof T]-?: () => T[K] }): T {
+export function onDemand<T extends object>(fields: Fields<T>): T {
   const object = {};
   for (const [name, compute] of Object.entries<() => unknown>(fields)) {
     Object.defineProperty(object, name, { get: once(compute), enumerable: true });

@@ -24,10 +24,14 @@ export const held = (facts = {}) => ({
 });
 
 export const commit = (oid, { source = "here", wasCheckedOut = false, ...facts } = {}) => {
-  const arrival = { merges: facts.merges ?? [], isOnUsual: facts.isOnUsual ?? false };
+  const arrival = {
+    wasCheckedOut,
+    merges: facts.merges ?? [],
+    isOnUsual: facts.isOnUsual ?? false,
+  };
   return {
     oid,
-    original: { oid, source: { is: source }, wasCheckedOut, ...arrival },
+    original: { oid, source: { is: source }, ...arrival },
     ...arrival,
     isMerge: false,
     isCleanMerge: false,

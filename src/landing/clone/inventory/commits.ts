@@ -4,7 +4,7 @@ import { parseIdentity } from "../../../git/objects/identity.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
 import { overlay } from "../../../merge/overlay.ts";
-import { once, onDemand } from "../../../platform/on-demand.ts";
+import { type Fields, once, onDemand } from "../../../platform/on-demand.ts";
 import { addsNothing, emailOf, summaryOf } from "../../integrate/provenance/commits.ts";
 import { sortByOrigin } from "../../integrate/provenance/fetched.ts";
 import { editsInMerge } from "../tasks/change.ts";
@@ -13,7 +13,7 @@ import { outsideTasks } from "../tasks/submitted.ts";
 import { identityLine } from "../working-copy/identity.ts";
 import { lastSeenTip } from "../working-copy/switch/lines.ts";
 import { firstArrival, ownMoves, readMerges } from "./arrivals.ts";
-import type { Commit, Merge, Original, View } from "./inventory.ts";
+import type { Commit, Merge, Original, Version, View } from "./inventory.ts";
 import { madeIn, originalsOf, readSources, type Scope } from "./sources.ts";
 
 export function readCommits(view: View, scope: Scope, commits: readonly Oid[]): Commit[] {
@@ -26,23 +26,20 @@ export function readCommits(view: View, scope: Scope, commits: readonly Oid[]): 
   const unsubmitted = once(() => new Set(outsideTasks(clone, commits, scope.tasks)));
   const made = once(() => madeIn(ownMoves(clone)));
   const usualTip = once(() => usual === null ? null : lastSeenTip(clone, remote, usual));
-  const isOnUsual = (oid: Oid): boolean => usualTip() !== null && holds(clone, usualTip()!, oid);
 
+  const fieldsOf = (oid: Oid): Fields<Version> => ({
+    oid: () => oid,
+    isMadeInWorktree: () => made().has(oid),
+    wasCheckedOut: () => ["checkout", "clone"].includes(firstArrival(clone, oid)?.is ?? ""),
+    merges: () => mergesOf(oid),
+    isOnUsual: () => usualTip() !== null && holds(clone, usualTip()!, oid),
+  });
   const readOriginal = (oid: Oid): Original =>
-    onDemand<Original>({
-      oid: () => oid,
-      source: () => sources()(oid),
-      merges: () => mergesOf(oid),
-      isOnUsual: () => isOnUsual(oid),
-      wasCheckedOut: () => ["checkout", "clone"].includes(firstArrival(clone, oid)?.is ?? ""),
-      isMadeInWorktree: () => made().has(oid),
-    });
+    onDemand<Original>({ ...fieldsOf(oid), source: () => sources()(oid) });
   return commits.map((oid, index) =>
     onDemand<Commit>({
-      oid: () => oid,
+      ...fieldsOf(oid),
       original: () => readOriginal(originals()[index]!),
-      merges: () => mergesOf(oid),
-      isOnUsual: () => isOnUsual(oid),
       isMerge: () => isMerge(clone, oid),
       isCleanMerge: () => isCleanMerge(clone, oid),
       isByUser: () => isByUser(clone, oid),

@@ -52,8 +52,7 @@ export interface Gap {
   readonly commits: readonly Commit[];
 }
 
-export interface Commit extends Arrival {
-  readonly oid: Oid;
+export interface Commit extends Version {
   /** The commit that it is a rebased copy of, or itself. */
   readonly original: Original;
   readonly isMerge: boolean;
@@ -66,12 +65,8 @@ export interface Commit extends Arrival {
   readonly isSubmitted: boolean;
 }
 
-export interface Original extends Arrival {
-  readonly oid: Oid;
+export interface Original extends Version {
   readonly source: Source;
-  /** The worktree first had it through a checkout or a clone. */
-  readonly wasCheckedOut: boolean;
-  readonly isMadeInWorktree: boolean;
 }
 
 /** A commit of which nothing is recorded counts as made here. */
@@ -80,8 +75,13 @@ export type Source =
   | { readonly is: "pushed"; readonly branch: string }
   | { readonly is: "submitted"; readonly branch: string | null };
 
-export interface Arrival {
-  /** The merges that have brought the commit into the worktree. */
+/** How the worktree came to have a commit. */
+export interface Version {
+  readonly oid: Oid;
+  readonly isMadeInWorktree: boolean;
+  /** It first came with a checkout or a clone. */
+  readonly wasCheckedOut: boolean;
+  /** The merges that have brought it. */
   readonly merges: readonly Merge[];
   readonly isOnUsual: boolean;
 }

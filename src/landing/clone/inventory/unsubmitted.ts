@@ -1,5 +1,5 @@
 /** Decides, without I/O, which commits of an inventory are left to submit, and whether they are the agent's work. */
-import type { Arrival, Commit, Gap, Head, Work } from "./inventory.ts";
+import type { Commit, Gap, Head, Version, Work } from "./inventory.ts";
 
 export const unsubmittedIn = ({ commits }: Gap): Commit[] =>
   commits.filter(({ isSubmitted }) => !isSubmitted);
@@ -36,7 +36,7 @@ export const areFetched = (commits: readonly Commit[]): boolean =>
  * A commit of the usual branch does not count, because every worktree merges those to stay up to date.
  * @param pulled the branches for which a `git pull` counts too
  */
-export function isMergedByName(commit: Arrival, pulled: readonly string[] = []): boolean {
+export function isMergedByName(commit: Version, pulled: readonly string[] = []): boolean {
   return commit.merges.some((merge) =>
     merge.by === "name" || merge.by === "pull" && pulled.includes(merge.branch)
   ) && !commit.isOnUsual;

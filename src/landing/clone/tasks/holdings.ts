@@ -45,6 +45,12 @@ export const holds = ({ objects }: Repository, commit: Oid, ancestor: Oid): bool
 export const isMerge = ({ objects }: Repository, commit: Oid): boolean =>
   orElse(false, () => parentsOf(objects, commit).length > 1);
 
+/** Those that are not a parent of another. */
+export function newestOf({ objects }: Repository, commits: readonly Oid[]): Oid[] {
+  const parents = new Set(commits.flatMap((oid) => parentsOf(objects, oid)));
+  return commits.filter((oid) => !parents.has(oid));
+}
+
 /** The task's newest commit, and what that has become on the branch. */
 export const currentVersions = (
   task: Task,
