@@ -5,8 +5,8 @@ const isPush = ({ url }: Exchange): boolean => url.endsWith("/git-receive-pack")
 const keyOf = ({ url, headers, body }: Exchange): string =>
   [url, headers["git-protocol"], body.toString("latin1")].join();
 
-/** Repeats git's own answers until a push begins. The origin must change only through this server. */
-export function cacheReads(server: GitServer): void {
+/** Repeats git's own answers until a push begins. After any other change of the origin, call the returned function. */
+export function cacheReads(server: GitServer): () => void {
   const { intercept } = server;
   const cacheAtStart = new WeakMap();
   let [answers, pushes] = [new Map(), 0];
@@ -26,4 +26,5 @@ export function cacheReads(server: GitServer): void {
     cacheAtStart.get(exchange)?.set(keyOf(exchange), body);
     return { body };
   };
+  return () => void (answers = new Map());
 }

@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
 import { ACTIONS } from "./actions.ts";
+import { sampleAgreement } from "./agreement.ts";
 import { DETOURS } from "./detours.ts";
 import { unlanded } from "./model.ts";
 import { SITUATIONS } from "./situations.ts";
@@ -91,7 +92,10 @@ export function play(binary: string, method: Method, story: readonly Action[]): 
     const team = new Team(world, clones);
     const act = ({ name, agent = 0, edit = "add", pick = 0 }: Action, id: number) =>
       ALL[name]({ team, agent: team.agents[agent], edit, pick, id });
-    for (const [index, action] of story.entries()) await act(action, index + 1);
+    for (const [index, action] of story.entries()) {
+      await act(action, index + 1);
+      await sampleAgreement(team.agents[action.agent ?? 0].clone, index + 1);
+    }
     await team.resume();
     for (const agent of team.agents.keys()) {
       await act({ name: "submit", agent }, story.length + agent + 1);

@@ -1,5 +1,5 @@
 /** An HTTP origin with the settings of `init`, and three clones on machines of their own. */
-import { execFile } from "node:child_process";
+import { execFile, execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -186,6 +186,7 @@ export class World {
   /** The server forbids the requests whose URL matches. */
   forbidden?: RegExp;
   afterCommand = (_: Clone): void => {};
+  forgetReads = (): void => {};
 
   constructor(readonly dir: string, readonly binary: string) {
     this.origin = join(dir, "origin.git");
@@ -206,6 +207,25 @@ export class World {
         : ["git", "clone", "-q", url, "."],
     );
     return clone;
+  }
+
+  /** Runs `body` on a copy of the world, and then discards it. The copy has the same path, because records name that. */
+  async onCopy<T>(body: () => Promise<T>): Promise<T> {
+    const original = `${this.dir}-original`;
+    const { afterCommand, transcript: { length } } = this;
+    fs.renameSync(this.dir, original);
+    this.afterCommand = () => {};
+    try {
+      execFileSync("cp", ["-a", original, this.dir]);
+      const result = await body();
+      this.transcript.length = length;
+      return result;
+    } finally {
+      this.afterCommand = afterCommand;
+      fs.rmSync(this.dir, { recursive: true, force: true });
+      fs.renameSync(original, this.dir);
+      this.forgetReads();
+    }
   }
 
   private readonly known = new Map<string, string[]>();
@@ -262,7 +282,7 @@ export async function withWorld<T>(
     if (world.isOffline) response.destroy();
     return world.isOffline;
   };
-  cacheReads(server);
+  world.forgetReads = cacheReads(server);
   git(world.dir, "init", "-q", "--bare", "--template=", "-b", "main", world.origin);
   fs.appendFileSync(join(world.origin, "config"), "[receive]\nautogc = false\n");
   git(source, "push", "-q", world.origin, "main", "main:release");

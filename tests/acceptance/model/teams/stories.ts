@@ -1,5 +1,6 @@
 /** Generates and plays stories of teams whose agents obey the first hint. ledger.ts has their laws. */
 import fc from "fast-check";
+import { sampleAgreement } from "../agreement.ts";
 import { type Counts, countsOf } from "../stories.ts";
 import { type Method, withWorld } from "../world.ts";
 import { ACTIONS } from "./actions.ts";
@@ -57,7 +58,9 @@ export function playTeam(binary: string, method: Method, story: TeamStory): Prom
 
     const endings = places.map((_, agent) => ({ name: "finish" as const, agent, pick: 0 }));
     for (const [id, { name, agent = 0, pick = 0 }] of [...actions, ...endings].entries()) {
-      await ACTIONS[name]({ project, member: await arrive(agent), pick, id });
+      const member = await arrive(agent);
+      await ACTIONS[name]({ project, member, pick, id });
+      await sampleAgreement(member.clone, id);
     }
     await project.assertTeamHasStayed();
     return countsOf(world, members.reduce((sum, { questions }) => sum + questions, 0));
