@@ -1,0 +1,36 @@
+/** Looks for an earlier submission that answers a request, so that it needs no new ticket. */
+import type { ResultDocument } from "../../reports/documents/schemas.ts";
+import { answerToEmpty } from "./admit/empty.ts";
+import type { Admission } from "./admit/types.ts";
+import { reportRepeat } from "./conclude/mod.ts";
+import { repeatedAlternative } from "./resolution/follow.ts";
+import { assertNoRefusedKey } from "./sharing/refused-key.ts";
+import type { Pipeline, Prepared, Queued } from "./types.ts";
+
+/** The request as its key has completed it, and the ticket or the reported result that it has already. */
+export interface Earlier {
+  readonly admission: Admission;
+  readonly prepared: Prepared;
+  readonly queued?: Queued | undefined;
+  readonly document?: ResultDocument | undefined;
+}
+
+export async function findEarlier(
+  pipeline: Pipeline,
+  admission: Admission,
+  prepared: Prepared,
+): Promise<Earlier> {
+  assertNoRefusedKey(admission, prepared.request);
+  if (prepared.request.key !== undefined && !prepared.isRepair) {
+    const found = await (await import("./sharing/key.ts")).lookUpKey(admission, prepared.request);
+    if ("queued" in found) return { admission, prepared, queued: found.queued };
+    [admission, prepared] = [found.admission, { ...prepared, request: found.request }];
+  }
+  const approved = admission.session?.snapshot.decisionsHead &&
+    await (await import("./approval.ts")).waitingApproval(admission, prepared.request);
+  const current = approved || await repeatedAlternative(admission, prepared);
+  if (current) return { admission, prepared, queued: current };
+  const queued = await answerToEmpty(admission, prepared, pipeline.options) ?? undefined;
+  const document = await reportRepeat(pipeline, admission, prepared) ?? undefined;
+  return { admission, prepared, queued, document };
+}
