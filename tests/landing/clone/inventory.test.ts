@@ -11,6 +11,7 @@ import {
   isMergedByName,
   isOnlyRead,
   leftToSubmit,
+  wereCheckedOut,
 } from "../../../src/landing/clone/inventory/unsubmitted.ts";
 import { claims, commit, held } from "./inventory.ts";
 
@@ -107,6 +108,15 @@ test("only unchanged work of others may be left without a draft", () => {
   assert.ok(!isOnlyRead(work({ isFetched: true, isMergedHere: true }, [theirs])));
   assert.ok(!isOnlyRead(work({ isFetched: true }, [{ ...theirs, isByUser: true }])));
   assert.ok(!isOnlyRead(work({}, [theirs, commit("rebased", { isByUser: false })])));
+});
+
+test("fetched commits were checked out unless a merge has brought them, or the agent has added one", () => {
+  const read = (facts = {}) => commit("read", { source: "fetched", wasCheckedOut: true, ...facts });
+  assert.ok(wereCheckedOut([read(), theirs]));
+  assert.ok(wereCheckedOut([read({ isFetched: false })]));
+  assert.ok(!wereCheckedOut([theirs]));
+  assert.ok(!wereCheckedOut([read({ merges: [{ by: "name" }] })]));
+  assert.ok(!wereCheckedOut([read(), commit("own")]));
 });
 
 test("a merge names commits unless it only catches up", () => {

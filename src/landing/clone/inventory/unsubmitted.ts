@@ -30,7 +30,18 @@ export function isOnlyRead({ head, gaps }: Work): boolean {
 
 /** Whether the clone has fetched all the commits, and has at most rebased them. */
 export const areFetched = (commits: readonly Commit[]): boolean =>
-  commits.every(({ original }) => original.source.is === "fetched");
+  commits.every(({ isFetched, original }) => isFetched || original.source.is === "fetched");
+
+/**
+ * Whether fetched commits came with a checkout, as for a review. No first hint lands those.
+ * @param commits parents first
+ */
+export function wereCheckedOut(commits: readonly Commit[]): boolean {
+  const [first] = commits;
+  if (first === undefined || !areFetched(commits)) return false;
+  const version = first.isFetched ? first : first.original;
+  return version.wasCheckedOut && version.merges.length === 0;
+}
 
 /**
  * A commit of the usual branch does not count, because every worktree merges those to stay up to date.

@@ -12,6 +12,8 @@ export type Answer =
   | "setAside";
 
 export interface Facts {
+  /** The agent has checked out somebody's unfinished branch, as for a review, and has added nothing. */
+  readonly wereOnlyRead: boolean;
   /** The agent has merged the commits by name, or submits nothing else. */
   readonly areNamed: boolean;
   /** The work began on the origin's HEAD, as in any new clone, but the settings name the target. */
@@ -20,6 +22,8 @@ export interface Facts {
   readonly beganOnOtherBranch: boolean;
   /** HEAD tracks the feature branch that has the commits, they are all the user's, and the call names the target. */
   readonly isResumed: boolean;
+  /** The commits came with a checkout. The agent may be finishing them, so this only orders the answers. */
+  readonly wereCheckedOut: boolean;
   /** Agents often share one identity, and finish each other's work, so this only orders the answers. */
   readonly hasOtherAuthor: boolean;
 }
@@ -32,6 +36,7 @@ export interface Answers {
 
 /** The first row whose fact holds decides. */
 const ROWS: readonly (Answers & { readonly fact: keyof Facts })[] = [
+  { fact: "wereOnlyRead", recommended: null, others: ["setAside", "include", "flatten", "branch"] },
   { fact: "areNamed", recommended: "include", others: ["flatten", "branch"] },
   { fact: "beganOnOriginHead", recommended: "setAside", others: ["include", "flatten", "branch"] },
   {
@@ -40,6 +45,7 @@ const ROWS: readonly (Answers & { readonly fact: keyof Facts })[] = [
     others: ["branch", "setAside", "include", "flatten"],
   },
   { fact: "isResumed", recommended: "include", others: ["flatten", "setAside"] },
+  { fact: "wereCheckedOut", recommended: null, others: ["setAside", "include", "flatten"] },
   { fact: "hasOtherAuthor", recommended: null, others: ["setAside", "include", "flatten"] },
 ];
 

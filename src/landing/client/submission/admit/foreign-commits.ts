@@ -15,7 +15,14 @@ import { branchSettingAt } from "../../../settings/named-branch.ts";
 import { viewOf } from "../../call/inventory.ts";
 import { type LandingSession, reaches } from "../../call/session.ts";
 import { upstreamOf } from "../../call/upstream.ts";
-import { areNamed, fromElsewhere, ofSharedBranches, type Question, stillOpen } from "./foreign.ts";
+import {
+  addsOwn,
+  areNamed,
+  fromElsewhere,
+  ofSharedBranches,
+  type Question,
+  stillOpen,
+} from "./foreign.ts";
 import { branchedFrom, branchesWith, otherBranches, sharedAmong } from "./other-branches.ts";
 import { surveyOf } from "./own-work.ts";
 import { MAX_SET_ASIDE } from "./set-aside.ts";
@@ -125,6 +132,7 @@ async function findOfSharedBranches(search: Search): Promise<Question | null> {
     about: "shared-branch",
     commits,
     areNamed: !bringsSettings && areNamed(added, theirs, namesOf(shared), shape),
+    hasOwn: addsOwn(added, theirs),
     branches: namesOf(shared),
     lasting: namesOf(shared.filter(({ isLasting }) => isLasting)),
     bases: branchedFrom(admission, candidate, new Set(ids), isBranchChosen ? [] : shared),
@@ -158,7 +166,8 @@ async function findFromElsewhere(search: Search): Promise<Question | null> {
   const confirmed = await unlandedAmong(search, open.map(({ commit }) => commit.oid));
   const commits = open.filter(({ commit }) => confirmed.includes(commit.oid));
   if (commits.length === 0) return null;
-  return { about: "elsewhere", commits, areNamed: false, branches: [], lasting: [], bases: [] };
+  const onNoBranch = { branches: [], lasting: [], bases: [] };
+  return { about: "elsewhere", commits, areNamed: false, hasOwn: true, ...onNoBranch };
 }
 
 /** The clone's copy of the branch may be old, missing or cut off, so the origin has the last word. */

@@ -14,7 +14,7 @@ import type { Context } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { type Answer, type Answers, answersFor } from "./answers.ts";
 import { findForeign } from "./foreign-commits.ts";
-import { type Foreign, listed, MAX_NAMED, type Question } from "./foreign.ts";
+import { areUnderReview, type Foreign, listed, MAX_NAMED, type Question } from "./foreign.ts";
 import { commandWithout } from "./set-aside.ts";
 import type { Admission } from "./types.ts";
 
@@ -38,9 +38,10 @@ export function foreignQuestion(
     request,
     question,
   );
-  const alone = setAside
-    ? `run: ${setAside}`
-    : `run ${spell("start")}, make the change there, and submit that.`;
+  const restart = question.hasOwn
+    ? `run ${spell("start")}, make the change there, and submit that.`
+    : `leave them with ${spell("start")}`;
+  const alone = setAside ? `run: ${setAside}` : restart;
   const submitTo = (branch: string): string =>
     spell("submit", submitFlags(request, context.repository().head().oid), { branch });
   const how = about === "elsewhere" ? "too" : "as a merge";
@@ -100,11 +101,13 @@ export async function withNextQuestion(
   const question = await findForeign(admission, request, { below, stacked: request });
   if (question === null) return first;
   const next = withCallerFlags(() => ({ branch }), () => word(admission, request, question));
-  const answers = [
+  const landing = [
     ["those commits belong there too", next.include],
     ["those commits should be squashed into it", next.flatten],
-    ["those commits are another task's", next.setAside],
   ];
+  const answers = areUnderReview(question)
+    ? [["those commits are another task's", next.setAside ?? spell("start")], ...landing]
+    : [...landing, ["those commits are another task's", next.setAside]];
   // Nothing says which branch the change is for, so no answer is safe to obey.
   const hint = [
     `Repeat the command with --branch ${shellWord(upstream)} if your change is for that branch.`,
@@ -130,7 +133,8 @@ function word(admission: Admission, request: SubmitRequest, question: Question):
   );
   if (left.length > MAX_NAMED) shown.push(`and ${left.length - MAX_NAMED} more`);
   const limit = about === "shared-branch" ? Infinity : undefined;
-  const offersSetAside = [answers.recommended, ...answers.others].includes("setAside");
+  const offersSetAside = question.hasOwn &&
+    [answers.recommended, ...answers.others].includes("setAside");
 
   const again = submitFlags(request, clone.head().oid);
   const included = [...request.includes ?? [], ...newestOf(clone, idsOf(commits))];
@@ -147,8 +151,9 @@ function word(admission: Admission, request: SubmitRequest, question: Question):
 
 function answersTo(
   { context, session }: Admission,
-  { commits, areNamed, bases, lasting }: Question,
+  question: Question,
 ): Answers & { readonly ofOriginHead: readonly Foreign[] } {
+  const { commits, areNamed, hasOwn, bases, lasting } = question;
   const clone = context.repository();
   const usual = session!.queue.defaultBranch!;
   const isOn = (branch: string, { version }: Foreign): boolean => {
@@ -159,7 +164,10 @@ function answersTo(
   const ofOriginHead = isTargetDeclared ? commits.filter((one) => isOn(usual.head, one)) : [];
   const { line, tracked } = readDeclared(clone, context.remote);
   const isByOther = ({ commit }: Foreign): boolean => !commit.isByUser && !commit.isMerge;
+  const wereCheckedOut = areUnderReview(question);
   const answers = answersFor({
+    wereOnlyRead: wereCheckedOut && !hasOwn,
+    wereCheckedOut,
     areNamed: areNamed || ofOriginHead.length === commits.length && line === usual.head,
     beganOnOriginHead: ofOriginHead.length > 0 &&
       (bases.length === 0 || bases.includes(usual.head)) &&

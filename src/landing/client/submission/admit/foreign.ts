@@ -1,7 +1,7 @@
 /** Decides, without I/O, which of a candidate's commits need an answer before they land with the agent's own. */
 import type { Oid } from "../../../../git/types.ts";
 import type { Commit, Source, Version } from "../../../clone/inventory/inventory.ts";
-import { isMergedByName } from "../../../clone/inventory/unsubmitted.ts";
+import { isMergedByName, wereCheckedOut } from "../../../clone/inventory/unsubmitted.ts";
 
 export const MAX_NAMED = 3;
 
@@ -20,6 +20,8 @@ export interface Question {
   readonly commits: readonly Foreign[];
   /** The agent has merged them by name, or submits nothing else. */
   readonly areNamed: boolean;
+  /** The candidate has a change of the agent's own beside them. */
+  readonly hasOwn: boolean;
   /** The shared branches that have them. */
   readonly branches: readonly string[];
   /** Those that go on in any case: the default one, the origin's HEAD, and those with a queue. */
@@ -54,6 +56,13 @@ export interface Shape {
   readonly standsOnThem: boolean;
 }
 
+export const addsOwn = (added: readonly Commit[], theirs: readonly Commit[]): boolean =>
+  added.some((commit) => !theirs.includes(commit) && !commit.isMerge);
+
+/** Whether the commits are somebody's unfinished work that the agent has checked out. Those of a lasting branch have landed. */
+export const areUnderReview = ({ commits, lasting }: Question): boolean =>
+  lasting.length === 0 && wereCheckedOut(commits.map(({ commit }) => commit));
+
 /** Whether the agent has added nothing to the commits of those branches, or has merged them into its own work. */
 export function areNamed(
   added: readonly Commit[],
@@ -61,7 +70,7 @@ export function areNamed(
   branches: readonly string[],
   { tracked, originHead, standsOnThem }: Shape,
 ): boolean {
-  if (added.every((commit) => theirs.includes(commit) || commit.isMerge)) return true;
+  if (!addsOwn(added, theirs)) return true;
   // A plain `git pull` merges the branch that HEAD tracks, and names nothing.
   if (tracked === originHead && branches.includes(tracked)) return false;
   const pulled = branches.filter((name) => name !== tracked);
