@@ -18,3 +18,30 @@ test("no first hint lands a branch that was checked out for a review", () =>
     await ben(firstCommand(await ben("agentq submit --branch main", 1)));
     assert.deepEqual(files(), ["own"]);
   }));
+
+test("a fix on the clone's own release branch needs its branch, and a pushed feature does not", () =>
+  withWorld(async ({ ada, files }) => {
+    const branchesAfter = async (script) => {
+      await ada(`${script}; save Fix fix`);
+      return (await ada.json("submit")).error.details.branches;
+    };
+    const cut = (name) => `git switch -c ${name} main; save Pin pin; git push -u origin ${name}`;
+    await ada("git tag v0.9");
+    assert.deepEqual(await branchesAfter(cut("release-1")), ["release-1", "main"]);
+    assert.deepEqual(await branchesAfter(`${cut("bionic")}; git tag -am x v1.0`), [
+      "bionic",
+      "main",
+    ]);
+    await ada("git switch -c search main; save One one; git push -u origin search");
+    await ada("save Two two; agentq submit");
+    assert.deepEqual(files(), ["one", "two"]);
+  }));
+
+test("a tracked branch that the clone has never pushed gets one question", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada("git push origin main:session");
+    await ben("git fetch; git switch session; save One one");
+    await ben("agentq submit", 64);
+    await ben("agentq submit --branch main; save Two two; agentq submit; agentq wait");
+    assert.deepEqual(files(), ["one", "two"]);
+  }));

@@ -4,6 +4,7 @@ import { test } from "node:test";
 import {
   baseBranch,
   carriedTasks,
+  doubtAboutUpstream,
   possibleBranches,
   targetOf,
 } from "../../../src/landing/clone/inventory/target.ts";
@@ -13,6 +14,7 @@ import {
   leftToSubmit,
   wereCheckedOut,
 } from "../../../src/landing/clone/inventory/unsubmitted.ts";
+import { isReleaseName } from "../../../src/landing/clone/inventory/upstream.ts";
 import { claims, commit, held } from "./inventory.ts";
 
 test("a flag wins over a line, a line over the configuration, and that over tasks", () => {
@@ -79,6 +81,36 @@ for (
   });
 }
 
+test("a tracked branch is in doubt unless it is the clone's own feature branch", () => {
+  const BOTH = ["other", "main"];
+  for (
+    const [upstream, origin, expected, about = "commit"] of [
+      [{ beganHere: true }, {}, undefined],
+      [{ beganHere: true }, { isNamed: true }, undefined],
+      [{}, { isNamed: true }, BOTH],
+      [{ isSettled: true }, { upstreamHasQueue: true }, BOTH],
+      [{ isSettled: true, hasOthersWork: true }, {}, BOTH],
+      [{ beganHere: true, looksLikeRelease: true }, {}, BOTH],
+      [{ looksLikeRelease: true }, {}, undefined, "number"],
+      [{ looksLikeRelease: true }, { hasUpstream: false }, undefined],
+      [{ wasNeverPushed: true }, {}, BOTH],
+      [{ wasNeverPushed: true, looksLikeRelease: true, isSettled: true }, {}, undefined],
+      [{}, { hasUpstream: false, hasLostWork: true }, ["main"]],
+    ]
+  ) {
+    const facts = { usual: "main", hasUsual: true, hasUpstream: true, ...origin };
+    const doubt = doubtAboutUpstream({ name: "other", ...upstream }, facts, about);
+    assert.deepEqual(doubt?.branches, expected, JSON.stringify([upstream, origin]));
+  }
+});
+
+test("a feature is not named like a release because it has such a word", () => {
+  const releases = "release release-1 release/next releases/v2 rel_1_2 stable 7-1-stable v2 1.2.x";
+  const features = "release-notes stable-sort support-utf8 fix/release-1 hotfix/1.2 123 v2-api";
+  assert.deepEqual(releases.split(" ").filter((name) => !isReleaseName(name)), []);
+  assert.deepEqual(features.split(" ").filter(isReleaseName), []);
+});
+
 test("a draft returns to its line, its top task's branch, or the fetched branch that it tracks", () => {
   const tracked = "topic";
   assert.equal(baseBranch(claims({ line: "next", tracked }), { branch: "x" }, () => true), "next");
@@ -98,6 +130,8 @@ test("what is left is judged for the branch that lacks the least", () => {
   const [own, queued] = [commit("own"), commit("queued", { isSubmitted: true })];
   assert.deepEqual(left(work({}, [theirs, queued, own], [queued, own])), ["own"]);
   assert.deepEqual(left(work({}, [theirs], [queued, queued])), []);
+  assert.deepEqual(left({ ...work({}, []), releaseGap: { commits: [own] } }), ["own"]);
+  assert.deepEqual(left({ ...work({}, [own]), releaseGap: { commits: [] } }), ["own"]);
   assert.deepEqual(left(work({ isOnOriginHead: true }, [theirs])), []);
   assert.deepEqual(left(work({ isOnOriginHead: true }, [theirs]), true), ["theirs"]);
   assert.deepEqual(left(work({ isOnOriginHead: true, isMergedHere: true }, [theirs])), ["theirs"]);

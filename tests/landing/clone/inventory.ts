@@ -9,6 +9,7 @@ export const claims = (facts = {}) => ({
   served: [],
   held: [],
   continued: null,
+  upstream: null,
   ...facts,
 });
 

@@ -136,7 +136,7 @@ export async function inQueueOfTicket<Document, T>(
   }
   // Hints need not name the default branch.
   const chosen = queue.isDefault ? context : call;
-  if (names.length === 0) await assertBranchIsClear(chosen, queue);
+  if (names.length === 0) await assertBranchIsClear(chosen, queue, { about: "number" });
   else if (!queue.isDefault) {
     context.progress.line(`this clone's ticket ${ticket} is for the branch ${call.branch}`);
   }

@@ -50,7 +50,7 @@ export async function run(
   context.needsTip = "for-lander";
   let session = await openSession(context);
   const { queue } = session;
-  await assertBranchIsClear(context, queue);
+  await assertBranchIsClear(context, queue, { about: "number" });
   const meant = ticketOrCommit(session, target);
   if (typeof meant === "number") await assertTicketIsClear(context, queue.names.branchName, meant);
   const reverted = typeof meant === "number"

@@ -15,6 +15,7 @@ import { arrivalOfTask } from "./arrivals.ts";
 import { continuedTask } from "./continued.ts";
 import { readDeclared } from "./declared.ts";
 import type { Claims, HeldTask, View } from "./inventory.ts";
+import { readUpstream } from "./upstream.ts";
 
 export interface About {
   /** HEAD's line and tasks say nothing about a commit outside HEAD. */
@@ -43,6 +44,12 @@ export function readClaims(view: View, { revision = "HEAD", names }: About = {})
       return held.length > 0 && isOfHead() ? held : [];
     },
     continued: () => continuedTask(view, revision, names),
+    upstream() {
+      const { line, tracked } = declared();
+      if (line !== null || tracked === null || !view.isUsualDefault) return null;
+      const isOrdinary = [view.usual, lastSeenHead(clone, remote)].includes(tracked);
+      return isOrdinary ? null : readUpstream(view, tracked);
+    },
   });
 }
 

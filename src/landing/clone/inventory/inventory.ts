@@ -36,6 +36,8 @@ export interface Work {
   readonly head: Head;
   /** One for each branch that the work may be for, the likeliest first. */
   readonly gaps: readonly Gap[];
+  /** That of the release branch that HEAD tracks. */
+  readonly releaseGap?: Gap | undefined;
 }
 
 export interface Head {
@@ -112,6 +114,8 @@ export interface Claims extends Declared {
   /** The tasks for other branches that HEAD has and the home branch lacks, oldest first. */
   readonly held: readonly HeldTask[];
   readonly continued: ContinuedTask | null;
+  /** Null if HEAD tracks no branch that a call without one would ask about. */
+  readonly upstream: Upstream | null;
 }
 
 export interface HeldTask {
@@ -144,4 +148,10 @@ export interface Upstream {
   readonly beganHere: boolean;
   /** The clone got it by a fetch, with commits that the default branch lacks. */
   readonly hasOthersWork: boolean;
+  /** The clone has a copy of it, and has never pushed to it. */
+  readonly wasNeverPushed: boolean;
+  /** It has the name of a release branch, or a version's tag on a commit of its own. */
+  readonly looksLikeRelease: boolean;
+  /** A commit that was made on HEAD's branch has been submitted to the default one. */
+  readonly isSettled: boolean;
 }

@@ -11,18 +11,24 @@ import { isMergedHere } from "./arrivals.ts";
 import { isTaskFor, readClaims } from "./claims.ts";
 import { readCommits } from "./commits.ts";
 import type { Claims, Gap, Head, Inventory, View, Work } from "./inventory.ts";
-import { carriedTasks, homeBranch, possibleBranches } from "./target.ts";
+import { carriedTasks, homeBranch, possibleBranches, trackedRelease } from "./target.ts";
 
 type Place = Pick<Position, "head" | "local">;
 
 /** @param view must have a usual branch, which may be `HEAD` */
 export function readInventory(view: View, at: Place): Inventory {
   const claims = readClaims(view);
-  const gaps = possibleBranches(claims).map((branch) => {
+  function gapTo(branch: string): Gap {
     const tasks = tasksFor(view, claims, branch);
     return readGap(view, at.head, { branch, tasks, tip: tipOf(view, claims, branch) });
-  });
-  return { claims, head: readHead(view, at), gaps };
+  }
+  const release = trackedRelease(claims);
+  return {
+    claims,
+    head: readHead(view, at),
+    gaps: possibleBranches(claims).map(gapTo),
+    releaseGap: release !== null && tipOf(view, claims, release) ? gapTo(release) : undefined,
+  };
 }
 
 /** The work at a position, whose branch is known. Every task counts. */

@@ -113,7 +113,11 @@ export interface OriginFacts {
  * The second step for a call that goes to the default branch. Work that is based on another branch with a queue, such as
  * `next`, would bring all of that branch along. A feature branch has no queue, but neither has a release branch at first.
  */
-export function doubtAboutUpstream(upstream: Upstream, origin: OriginFacts): Doubt | null {
+export function doubtAboutUpstream(
+  upstream: Upstream,
+  origin: OriginFacts,
+  about: Given["about"],
+): Doubt | null {
   const { name } = upstream;
   const { usual } = origin;
   const ask = (fact: string, branches = [name, usual]): Doubt => ({
@@ -134,8 +138,19 @@ export function doubtAboutUpstream(upstream: Upstream, origin: OriginFacts): Dou
   if (upstream.hasOthersWork) {
     return { ...ask(`whose commits from other clones would go to ${usual} too`), takesAlong: name };
   }
-  return null;
+  // No recorded fact tells a fix for such a branch from a feature, so the agent says it once.
+  if (about === "number" || upstream.isSettled) return null;
+  if (upstream.looksLikeRelease) {
+    return ask(`which looks like a release branch, but the default branch is ${usual}`);
+  }
+  return upstream.wasNeverPushed
+    ? ask(`which this clone has never pushed to, but the default branch is ${usual}`)
+    : null;
 }
+
+/** The release branch that HEAD tracks. Commits that it lacks are left to submit, even if another branch has them. */
+export const trackedRelease = ({ upstream }: Claims): string | null =>
+  upstream?.looksLikeRelease && !upstream.isSettled ? upstream.name : null;
 
 /** The branch that the user has said HEAD is for, if any. */
 export const declaredBranch = ({ line, tracked }: Declared): string | null => line ?? tracked;

@@ -13,8 +13,8 @@ import { readCommits } from "./commits.ts";
 import { forkOf } from "./fork.ts";
 import type { Gap, View } from "./inventory.ts";
 import { tasksFor } from "./read.ts";
-import { possibleBranches } from "./target.ts";
-import { closestGap } from "./unsubmitted.ts";
+import { homeBranch, possibleBranches, trackedRelease } from "./target.ts";
+import { decidingGap } from "./unsubmitted.ts";
 
 export interface Unlanded {
   readonly branch: string;
@@ -23,6 +23,8 @@ export interface Unlanded {
   /** The files that they change, as byte strings. */
   readonly paths: readonly string[];
 }
+
+export type ExaminedGap = Gap & Pick<Unlanded, "paths">;
 
 export interface OriginAccess {
   readonly objects: WorkingObjects;
@@ -38,16 +40,22 @@ export async function gapAtOrigin(
   view: View,
   { objects, queueOf, signal }: OriginAccess,
   counts: (task: Task) => boolean = () => true,
-): Promise<Gap & Pick<Unlanded, "paths">> {
+): Promise<ExaminedGap> {
   const [claims, head] = [readClaims(view), view.clone.head().oid];
-  const gaps: (Gap & Pick<Unlanded, "paths">)[] = [];
-  for (const branch of possibleBranches(claims)) {
-    if (head === null) return { branch, commits: [], paths: [] };
-    const { commits, paths } = await findUnlanded(objects, await queueOf(branch), head, signal);
+  if (head === null) return { branch: homeBranch(claims), commits: [], paths: [] };
+  async function gapTo(branch: string): Promise<ExaminedGap> {
+    const { commits, paths } = await findUnlanded(objects, await queueOf(branch), head!, signal);
     const scope = { branch, tasks: tasksFor(view, claims, branch).filter(counts), isOfHead: true };
-    gaps.push({ branch, paths, commits: readCommits(view, scope, commits) });
+    return { branch, paths, commits: readCommits(view, scope, commits) };
   }
-  return closestGap(gaps);
+  const gaps: ExaminedGap[] = [];
+  for (const branch of possibleBranches(claims)) gaps.push(await gapTo(branch));
+  const release = trackedRelease(claims);
+  const exists = release !== null && (await queueOf(release)).snapshot.tip !== null;
+  return decidingGap(
+    gaps,
+    exists ? gaps.find((gap) => gap.branch === release) ?? await gapTo(release) : undefined,
+  );
 }
 
 /** What `head` has that the queue's branch lacks. */

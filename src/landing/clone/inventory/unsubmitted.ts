@@ -5,18 +5,25 @@ export const unsubmittedIn = ({ commits }: Gap): Commit[] =>
   commits.filter(({ isSubmitted }) => !isSubmitted);
 
 /** A worktree may have worked for several branches. Its work is for one that has it all, or else for the one that lacks the least. */
-export function closestGap<G extends Gap>(gaps: readonly G[]): G {
+function closestGap<G extends Gap>(gaps: readonly G[]): G {
   const sorted = gaps.toSorted((a, b) => a.commits.length - b.commits.length);
   if (sorted.length === 1) return sorted[0]!;
   return sorted.find((gap) => unsubmittedIn(gap).length === 0) ?? sorted[0]!;
+}
+
+/** The gap by which the work is judged. A release branch's name may hold it back, but never lets it pass. */
+export function decidingGap<G extends Gap>(gaps: readonly G[], releaseGap?: G): G {
+  const closest = closestGap(gaps);
+  if (releaseGap === undefined || unsubmittedIn(closest).length > 0) return closest;
+  return unsubmittedIn(releaseGap).length > 0 ? releaseGap : closest;
 }
 
 /** Every fresh clone is there, whatever branch the team works on. */
 const followsOriginHead = (head: Head): boolean => head.isOnOriginHead && !head.isMergedHere;
 
 /** @param wasSubmitted a submit of the work has stopped, so the agent has not only read it */
-export function leftToSubmit({ head, gaps }: Work, wasSubmitted = false): Commit[] {
-  const commits = unsubmittedIn(closestGap(gaps));
+export function leftToSubmit({ head, gaps, releaseGap }: Work, wasSubmitted = false): Commit[] {
+  const commits = unsubmittedIn(decidingGap(gaps, releaseGap));
   return commits.length === 0 || wasSubmitted || !followsOriginHead(head) ? commits : [];
 }
 
