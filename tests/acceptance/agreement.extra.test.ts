@@ -75,7 +75,8 @@ const SITUATIONS = {
     },
   },
   "a checkout of a colleague's branch": {
-    right: { submit: FOREIGN, state: "idle", start: "branch" },
+    right: { submit: FOREIGN, state: "unsubmitted", start: "branch" },
+    isOnlyRead: true,
     async build(ada, ben) {
       await pushFeature(ben);
       await gits(ada, "fetch -q", "checkout -q --detach origin/feat");
@@ -103,7 +104,8 @@ const SITUATIONS = {
     },
   },
   "a checkout of a release with a colleague's hotfix": {
-    right: { submit: "asks", state: "idle", start: "branch" },
+    right: { submit: "asks", state: "unsubmitted", start: "branch" },
+    isOnlyRead: true,
     async build(ada, ben) {
       await cutRelease(ben);
       await landHotfix(ben);
@@ -209,7 +211,7 @@ function makeClones(project) {
 
 for (const settings of ["without", "with"]) {
   let project;
-  for (const [name, { right, build }] of Object.entries(SITUATIONS)) {
+  for (const [name, { right, isOnlyRead, build }] of Object.entries(SITUATIONS)) {
     scenario(`${name}, ${settings} settings`, async () => {
       const [ada, ben] = makeClones(project ??= await makeProject(settings === "with"));
       await build(ada, ben);
@@ -224,6 +226,10 @@ for (const settings of ["without", "with"]) {
         submit: right.submit[settings] ?? right.submit,
         wait: right.state === "unsubmitted" ? 1 : 0,
       });
+      // The agent may be resuming its own task, so wait asks. Its first answer must land nothing.
+      if (isOnlyRead) {
+        assert.match(/agentq .*/.exec(wait.hint)[0], /^agentq wait --leave-unsubmitted/);
+      }
     });
   }
 }
