@@ -8,7 +8,8 @@ import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { submitHooks } from "../../../clone/working-copy/hooks.ts";
 import { lastSeenHead } from "../../../clone/working-copy/last-seen-default.ts";
 import { tasksOf } from "../../call/tasks.ts";
-import { ownRecords, upstreamOf } from "../admit/clone-view.ts";
+import { upstreamOf } from "../../call/upstream.ts";
+import { ownRecords } from "../admit/own-records.ts";
 import type { Admission } from "../admit/types.ts";
 import type { Pipeline } from "../types.ts";
 

@@ -16,7 +16,7 @@ import {
   type WorktreeNotes,
   writeNotes,
 } from "../../../clone/working-copy/switch/notes.ts";
-import { upstreamOf } from "../admit/clone-view.ts";
+import { upstreamOf } from "../../call/upstream.ts";
 import type { Admission } from "../admit/types.ts";
 
 /** @throws `io-error` */

@@ -138,7 +138,7 @@ async function verdictOn(
   tasks: readonly Task[],
 ): Promise<Verdict> {
   const { assertNotRewound } = await import("../../../submission/admit/rewound.ts");
-  const { syncOfHead } = await import("../../../call/line.ts");
+  const { syncOfHead } = await import("../../../call/inventory.ts");
   const branch = session.queue.names.branchName;
   const facts = tasks.map((task) =>
     `${describeTask(task)} landed, but a force-push has removed it from ${branch}.`
