@@ -75,7 +75,7 @@ const SITUATIONS = {
     },
   },
   "a checkout of a colleague's branch": {
-    right: { submit: FOREIGN, state: "idle", start: "branch" },
+    right: { submit: FOREIGN, state: "unsubmitted", start: "branch" },
     async build(ada, ben) {
       await pushFeature(ben);
       await gits(ada, "fetch -q", "checkout -q --detach origin/feat");
@@ -103,7 +103,7 @@ const SITUATIONS = {
     },
   },
   "a checkout of a release with a colleague's hotfix": {
-    right: { submit: "asks", state: "idle", start: "branch" },
+    right: { submit: "asks", state: "unsubmitted", start: "branch" },
     async build(ada, ben) {
       await cutRelease(ben);
       await landHotfix(ben);
