@@ -35,9 +35,12 @@ scenario("wait and show follow this clone's ticket to its branch, and cancel ask
   assert.deepEqual(error.details.branches, ["main", "feat/next"]);
 });
 
-scenario("submit asks for --branch only if HEAD's upstream has a queue", async () => {
+scenario("submit asks for --branch once about HEAD's upstream, and always if that has a queue", async () => {
   const { origin, ada, ben } = setUp();
   git(ada.dir, "checkout", "-q", "feat/next");
+  agentCommit(ada, { first: "a\n" });
+  await runJson(ada, ["submit"], 64);
+  await runJson(ada, ["submit", "--branch", "main"]);
   const first = agentCommit(ada, { a: "a\n" });
   await runJson(ada, ["submit"]);
   assert.equal(tipOf(origin), first);
