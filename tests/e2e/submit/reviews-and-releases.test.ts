@@ -45,3 +45,13 @@ test("a tracked branch that the clone has never pushed gets one question", () =>
     await ben("agentq submit --branch main; save Two two; agentq submit; agentq wait");
     assert.deepEqual(files(), ["one", "two"]);
   }));
+
+test("a new clone of a task's branch is led to land it", () =>
+  withWorld(async ({ ada, files }) => {
+    await ada(`git switch -c task; save Half half; git push origin task
+      git clone -b task -c user.name=Ada -c user.email=ada@example.com $(git remote get-url origin) ~/new`);
+    assert.match(firstCommand(await ada("cd ~/new; agentq wait", 1)), /^agentq submit/);
+    const question = await ada("cd ~/new; agentq submit --branch main", 1);
+    await ada(`cd ~/new; ${firstCommand(question)}`);
+    assert.deepEqual(files(), ["half"]);
+  }));

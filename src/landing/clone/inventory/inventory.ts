@@ -81,7 +81,7 @@ export type Source =
 export interface Version {
   readonly oid: Oid;
   readonly isMadeInWorktree: boolean;
-  /** It first came with a checkout or a clone. */
+  /** It first came with a checkout. A clone of a branch is no such thing, because that is how a task is resumed. */
   readonly wasCheckedOut: boolean;
   /** The merges that have brought it. */
   readonly merges: readonly Merge[];
