@@ -97,3 +97,6 @@ test("a ticket skips the old install only if it keeps every check and changes no
     }
   }
 });
+
+test("install needs no requires", () =>
+  assert.equal(configOf({ install: "npm ci", requires: undefined }).setup.run, "npm ci"));
