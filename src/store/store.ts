@@ -66,7 +66,7 @@ export async function openStore(root: string, options: StoreOptions = {}): Promi
       show: (failedId) => showFailed(context, failedId),
       read: (filter) => readFailed(context, filter),
       retry: async (failedId) => (await retryFailed(context, [failedId]))[0]!,
-      retryMany: (failedIds, admit) => retryFailed(context, failedIds, admit),
+      retryMany: (failedIds, admit, rewrite) => retryFailed(context, failedIds, admit, rewrite),
       prune: (failedIds) => pruneFailed(context, failedIds),
       pruneQueue: (queue, failedIds) => pruneFailedOf(context, queue, failedIds),
     },

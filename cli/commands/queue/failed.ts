@@ -1,5 +1,5 @@
 /** `queue failed ls|show|retry|prune`: dead letters. */
-import type { DeadLetter, QueueBackend } from "../../../src/queuefs/contract.ts";
+import type { DeadLetter, QueueBackend, RetryOptions } from "../../../src/queuefs/contract.ts";
 import { messageDocument } from "../../../src/queuefs/payload.ts";
 import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import { isQueueName } from "../../../src/queuefs/names.ts";
@@ -55,9 +55,10 @@ export const retry: Run = onQueue(async (backend, context, [name, ...failedIds],
     throw new AgentqError("usage", "name the dead letters or pass --all, not both");
   }
   if (backend.kind === "v1") await backend.failed.retry(name!, failedIds); // v1 must refuse even an empty retry.
+  const options = { note: flags.note as string | undefined };
   const { retried, left } = flags.all === true
-    ? await retryAll(backend, name!, context.signal)
-    : { retried: await backend.failed.retry(name!, failedIds), left: [] };
+    ? await retryAll(backend, name!, options, context.signal)
+    : { retried: await backend.failed.retry(name!, failedIds, options), left: [] };
   for (const { failed, reason } of left) {
     context.progress.line(`${failed} was not retried: ${reason}`);
   }
@@ -71,7 +72,12 @@ export const retry: Run = onQueue(async (backend, context, [name, ...failedIds],
  * Retries every dead letter that can be retried. If several share an id, only the oldest is retried, because one would
  * replace the other. Those that are unreadable, or whose id is pending or processing, are skipped.
  */
-async function retryAll(backend: QueueBackend, queue: string, signal: AbortSignal) {
+async function retryAll(
+  backend: QueueBackend,
+  queue: string,
+  options: RetryOptions,
+  signal: AbortSignal,
+) {
   const left: { failed: string; reason: string }[] = [];
   const chosen: string[] = [];
   const ids = new Set<string>();
@@ -88,7 +94,7 @@ async function retryAll(backend: QueueBackend, queue: string, signal: AbortSigna
     }
   }
   // Try one batch first. If it is refused, retry the dead letters one at a time.
-  const together = await retryOr(backend, queue, chosen, () => null);
+  const together = await retryOr(backend, queue, chosen, options, () => null);
   if (together !== null) return { retried: together, left };
   const retried: string[] = [];
   for (const failedId of chosen) {
@@ -96,7 +102,7 @@ async function retryAll(backend: QueueBackend, queue: string, signal: AbortSigna
       left.push({ failed: failedId, reason: "the command was interrupted" });
       continue;
     }
-    const one = await retryOr(backend, queue, [failedId], ({ message }) => {
+    const one = await retryOr(backend, queue, [failedId], options, ({ message }) => {
       left.push({ failed: failedId, reason: message });
       return [];
     });
@@ -109,21 +115,23 @@ async function retryOr<T>(
   backend: QueueBackend,
   queue: string,
   failedIds: readonly string[],
+  options: RetryOptions,
   refused: (error: AgentqError) => T,
 ): Promise<string[] | T> {
   if (failedIds.length === 0) return [];
   try {
-    return await backend.failed.retry(queue, failedIds);
+    return await backend.failed.retry(queue, failedIds, options);
   } catch (error) {
     if (isAgentqError(error) && SKIPPED.includes(error.code)) return refused(error);
     throw error;
   }
 }
 
-/** Errors that skip a dead letter: its id is in use, it is unreadable, or another process retried or pruned it. */
+/** Errors that skip a dead letter: its id is in use, it is unreadable, it can take no note, or another process retried or pruned it. */
 const SKIPPED: readonly string[] = [
   "already-exists",
   "payload-unreadable",
+  "payload-invalid",
   "message-not-found",
 ];
 

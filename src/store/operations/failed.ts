@@ -1,7 +1,9 @@
 /** Lists, shows, retries and prunes dead letters. */
 import { AgentqError } from "../../errors.ts";
 import { makeClaim, makeReceipt, RETRY_STEP } from "../claims.ts";
+import { assertEncoding } from "../encoding.ts";
 import { readPayload, readState } from "../inspect.ts";
+import { payloadBytes } from "../payload.ts";
 import { type FailedRecord, getSlot, setFailed, setSlot, type StoreState } from "../state/state.ts";
 import {
   readOrError,
@@ -9,7 +11,9 @@ import {
   transact,
   type Transaction,
 } from "../state/transaction.ts";
-import type { FailedEntry, Receipt, Reference, ShownFailed } from "../types.ts";
+import type { EnqueueEntry, FailedEntry, Receipt, Reference, ShownFailed } from "../types.ts";
+
+type Rewrite = (letter: ShownFailed) => Pick<EnqueueEntry, "payload" | "encoding">;
 
 export async function listFailed(context: StoreContext): Promise<FailedEntry[]> {
   return [...readState(context).failed].map(([failedId, record]) => ({ failedId, ...record }));
@@ -52,17 +56,28 @@ function shown(
 /**
  * Moves dead letters to the end of their queues in the order given, all or none. Each keeps its generation and restarts
  * at 0 attempts. `admit` is called under the lock with each letter and its payload, and throws to refuse.
+ * `rewrite` returns the payload that replaces the letter's.
  * @throws `already-exists` if a message with the same ID is pending or claimed (`details.state`)
  */
 export async function retryFailed(
   context: StoreContext,
   failedIds: readonly string[],
   admit?: (letter: ShownFailed) => void,
+  rewrite?: Rewrite,
 ): Promise<Receipt[]> {
   const chosen = [...new Set(failedIds)];
   if (chosen.length === 0) return [];
   return await transact(context, (transaction) => {
     const { state, revision } = transaction;
+    function rewritten(failedId: string, record: FailedRecord, rewrite: Rewrite): FailedRecord {
+      const old = readOrError(transaction, record.object);
+      const { payload, encoding } = rewrite(shown(state, failedId, record, old));
+      assertEncoding(encoding);
+      const object = transaction.addObject(payloadBytes(payload, context.limits.maxPayloadBytes));
+      transaction.releaseObject(record.object);
+      return { ...record, object, encoding };
+    }
+
     if (admit !== undefined) {
       for (const failedId of chosen) {
         const record = requireFailed(state, failedId);
@@ -85,8 +100,9 @@ export async function retryFailed(
           },
         );
       }
+      const kept = rewrite ? rewritten(failedId, record, rewrite) : record;
       const reference = {
-        ...toReference(record, revision),
+        ...toReference(kept, revision),
         deliveries: (record.deliveries ?? 0) + RETRY_STEP,
         ...(ordinal === 0 ? {} : { ordinal }),
       };

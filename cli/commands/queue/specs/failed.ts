@@ -26,8 +26,17 @@ export const FAILED_SPECS: readonly CommandSpec[] = [
     path: ["queue", "failed", "retry"],
     summary: "Return dead letters to the queue and reset their attempts",
     arguments: [NAME, LETTERS],
-    flags: [...COMMON, ALL("retry every dead letter of the queue")],
-    examples: ["agentq queue failed retry jobs --all"],
+    flags: [...COMMON, ALL("retry every dead letter of the queue"), {
+      name: "note",
+      kind: "text",
+      value: "TEXT",
+      argvOnly: true,
+      description: "add TEXT to the end of each job, such as the answer for a blocked agent",
+    }],
+    examples: [
+      "agentq queue failed retry jobs --all",
+      'agentq queue failed retry night server --note "Use port 8080"',
+    ],
     load: from(failed, "retry"),
   },
   {

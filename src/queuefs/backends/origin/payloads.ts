@@ -76,3 +76,13 @@ export function guardMessages(
     },
   );
 }
+
+/** @throws `secret-found` */
+export function guardNote(note: string, redact: (text: string) => string): void {
+  if (redact(note) === note) return;
+  throw new AgentqError(
+    "secret-found",
+    "nothing was retried, because the note would publish a secret",
+    { hint: "Take it out, and give it to the workers in their environment." },
+  );
+}

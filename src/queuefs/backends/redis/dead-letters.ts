@@ -1,5 +1,6 @@
 /** Lists, shows, retries and deletes dead letters in Redis. */
 import type { DeadLetter, QueueBackend } from "../../contract.ts";
+import { withNote } from "../../note.ts";
 import { encodeEnvelope } from "../../payload.ts";
 import { retriedStamp } from "../../stamp.ts";
 import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
@@ -43,12 +44,13 @@ export function redisDeadLetters(
       const { bytes: _, ...letter } = await show(queue, failedId);
       return letter;
     },
-    retry: async (queue, failedIds) => {
+    retry: async (queue, failedIds, { note } = {}) => {
       const found: { letter: DeadLetter; bytes: Argument; envelope: string }[] = [];
       for (const failedId of new Set(failedIds)) {
         const { bytes, ...letter } = await show(queue, failedId);
         if (letter.data === null) throw unreadable(queue, failedId);
-        const envelope = encodeEnvelope(letter.id, letter.data, Date.now(), retriedStamp(letter));
+        const data = withNote(letter.id, letter.data, note);
+        const envelope = encodeEnvelope(letter.id, data, Date.now(), retriedStamp(letter));
         found.push({ letter, bytes, envelope });
       }
       const args = found.flatMap((

@@ -119,7 +119,8 @@ export function sqliteBackend(
       list: async (queue, limit = -1) => listFailed(db, known(queue), limit),
       counts: async (queues) => countFailed(db, queues),
       show: async (queue, failedId) => showFailed(db, known(queue), failedId),
-      retry: async (queue, failedIds) => retryFailed(db, known(queue), failedIds, Date.now()),
+      retry: async (queue, failedIds, { note } = {}) =>
+        retryFailed(db, known(queue), failedIds, Date.now(), note),
       prune: async (queue, which = {}) => pruneFailed(db, known(queue), which),
     },
     announce,

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { textOf } from "../../../platform/utf8.ts";
 import { freeFailedId } from "../../../store/names.ts";
 import type { DeadLetter } from "../../contract.ts";
+import { withNote } from "../../note.ts";
 import { decodeEnvelope, encodeEnvelope } from "../../payload.ts";
 import { retriedStamp } from "../../stamp.ts";
 import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
@@ -62,6 +63,7 @@ export function retryFailed(
   queue: string,
   failedIds: readonly string[],
   at: number,
+  note?: string,
 ): string[] {
   return db.write(() =>
     [...new Set(failedIds)].map((failedId) => {
@@ -71,7 +73,8 @@ export function retryFailed(
         "SELECT max(status <> 'processing' OR agentq_due IS NOT NULL) AS pending FROM queue_messages WHERE queue_name = ?1 AND message_id = ?2",
       ).get(queue, found.id)!.pending;
       if (pending !== null) throw idInUse(queue, failedId, pending ? "pending" : "processing");
-      const envelope = encodeEnvelope(found.id, found.data, at, retriedStamp(found));
+      const data = withNote(found.id, found.data, note);
+      const envelope = encodeEnvelope(found.id, data, at, retriedStamp(found));
       db.sql(
         `INSERT INTO queue_messages (queue_name, message_id, data, timestamp, status)
          VALUES (?1, ?2, ?3, ?4, 'pending')`,

@@ -4,8 +4,9 @@ import { textOf } from "../../../platform/utf8.ts";
 import type { ShownFailed, Store } from "../../../store/mod.ts";
 import type { DeadLetter, DeadLetters } from "../../contract.ts";
 import { checkQueueName } from "../../names.ts";
+import { withNote } from "../../note.ts";
 import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
-import { fromClaim } from "./payload.ts";
+import { fromClaim, type StorePayload, toStorePayload } from "./payload.ts";
 
 export function storeDeadLetters(
   store: Store,
@@ -33,16 +34,20 @@ export function storeDeadLetters(
       await requireQueue(queue);
       throw noDeadLetter(queue, failedId);
     },
-    retry: async (queue, failedIds) => {
+    retry: async (queue, failedIds, { note } = {}) => {
       await requireQueue(queue);
       const ids: string[] = [];
+      function noted(letter: ShownFailed): StorePayload {
+        const { id, data } = deadLetter(letter);
+        return toStorePayload(withNote(id, data!, note));
+      }
       try {
         await store.failed.retryMany(failedIds, ({ entry, claim }) => {
           const { failedId, id } = entry;
           if (entry.queue !== queue) throw noDeadLetter(queue, failedId);
           if ("problem" in fromClaim(claim)) throw unreadable(queue, failedId);
           ids.push(id);
-        });
+        }, note === undefined ? undefined : noted);
       } catch (error) {
         const { failedId, state } = isAgentqError(error) ? error.details ?? {} : {};
         if (isAgentqError(error, "not-found")) throw noDeadLetter(queue, String(failedId));
