@@ -5,16 +5,17 @@ import { shellWord } from "../../src/platform/process/shell-word.ts";
 import { type JobReport, type RunEvent, runJobs, type RunOptions } from "../../src/run/mod.ts";
 import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
+import { escapeLine } from "../output/escape.ts";
 import { describeRun } from "../output/run.ts";
 import { isRoutine } from "../output/states.ts";
-import { milliseconds, queuesOf, warn, withBackend } from "./queue/common.ts";
+import { milliseconds, queuesOf, shortReason, warn, withBackend } from "./queue/common.ts";
 import { placeOf } from "./queue/create-hint.ts";
 import { programOptions, workerOptions } from "./queue/work.ts";
 
 export function run(context: Context, args: readonly string[], flags: Flags): Promise<number> {
   const [name, ...agent] = args;
   const queues = queuesOf(name!);
-  const { progress, signal } = context;
+  const { signal } = context;
   return withBackend(context, flags, async (backend) => {
     if (agent.length === 0) {
       throw new AgentqError("usage", "name the agent to run: run QUEUE -- AGENT…");
@@ -25,6 +26,7 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
       ...context.settings,
       signal,
       repairs: flags.repairs as number,
+      maxRuns: flags["max-runs"] as number | undefined,
       graceMs: milliseconds(flags, "grace"),
       failOnDeadLetters: flags["fail-on-dead-letters"] === true,
       worker: {
@@ -32,15 +34,7 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
         onEvent: (event) =>
           worker.onEvent!(queues.length > 1 ? event : { ...event, queue: undefined! }),
       },
-      agent: {
-        ...programOptions(flags),
-        onOutput(chunk) {
-          const show = process.stderr.isTTY && !context.verbose
-            ? progress.glimpse
-            : progress.stream;
-          show(new TextDecoder().decode(chunk));
-        },
-      },
+      agent: programOptions(flags),
       checks: {
         verifyCmd: flags["verify-cmd"],
         verifyTimeout: flags["verify-timeout"],
@@ -64,12 +58,17 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
 }
 
 /** Only the command line knows how its user names the backend. */
-function queueCommand({ outcome, queue, id }: JobReport, where: string): string | null {
+function queueCommand(
+  { outcome, queue, id, failed, blocked }: JobReport,
+  where: string,
+): string | null {
   if (outcome === "unfinished") return `agentq queue messages ${shellWord(queue)}${where}`;
   if (outcome !== "dead-letter") return null;
-  return `agentq queue failed retry${where} ${id.startsWith("-") ? "-- " : ""}${
-    [queue, id].map(shellWord).join(" ")
-  }`;
+  const names = [queue, failed ?? id].map(shellWord).join(" ");
+  const note = blocked === null ? "" : " --note ANSWER";
+  return id.startsWith("-")
+    ? `agentq queue failed retry${where}${note} -- ${names}`
+    : `agentq queue failed retry${where} ${names}${note}`;
 }
 
 /** Prints each new step of a job. A terminal also gets a line with the counts. */
@@ -79,7 +78,7 @@ function progressTo({ progress, verbose }: Context): (event: RunEvent) => void {
   const warned = new Set<string>();
   return ({ kind, id = "", text, label }) => {
     if (kind === "step" || kind === "end") {
-      if (text !== "" && last.get(id) !== text) progress.line(`${id}: ${text}`);
+      if (text !== "" && last.get(id) !== text) progress.line(`${id}: ${shortReason(text)}`);
       last.set(id, text);
       if (kind === "step") running.add(id);
       else running.delete(id);
@@ -87,7 +86,11 @@ function progressTo({ progress, verbose }: Context): (event: RunEvent) => void {
     } else if (kind === "warn" && !isRoutine(text) && !warned.has(text)) {
       warned.add(text);
       progress.warn(id === "" ? text : `${id}: ${text}`);
-    } else if (kind === "stream") (verbose ? progress.stream : progress.glimpse)(text, label);
-    else if (verbose && kind !== "update") progress.line(`${id}: ${text}`);
+    } else if (kind === "output") {
+      if (process.stderr.isTTY && !verbose) progress.glimpse(text, id);
+      else progress.stream(text.replace(/(?<=^|\n)(?!$)/g, () => `[${escapeLine(id)}] `));
+    } else if (kind === "stream") {
+      (verbose ? progress.stream : progress.glimpse)(text, label ? `${id}: ${label}` : id);
+    } else if (verbose && kind !== "update") progress.line(`${id}: ${text}`);
   };
 }

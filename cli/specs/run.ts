@@ -33,6 +33,13 @@ export const RUN_COMMAND: CommandSpec = {
       default: "2",
       description: "give a refused job back to the agent at most N times",
     },
+    {
+      name: "max-runs",
+      kind: "integer",
+      value: "N",
+      min: 1,
+      description: "end the run after N starts of the agent, repairs included",
+    },
     ...WORK_FLAGS.map((flag) => ({ ...flag, ...CHANGED[flag.name] })),
     ...SUBMIT_FLAGS.filter(({ name }) => name.startsWith("verify-")),
     ...LANDER_FLAGS,

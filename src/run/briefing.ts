@@ -2,6 +2,12 @@
 import type { AgentqError } from "../errors.ts";
 import { describeMeanwhile, REASONS } from "../landing/client/commands/presentation.ts";
 import type { ResultDocument, TaskDocument } from "../landing/client/commands/schemas.ts";
+import { isJson } from "../queuefs/note.ts";
+import { BLOCKED_FILE } from "./blocked.ts";
+import type { JobRecord } from "./records.ts";
+
+const RULES =
+  `All files in this directory will land, so delete scratch files. Do not push. If you cannot finish, write why, or your question, into the file ${BLOCKED_FILE} here. Then nothing lands.`;
 
 const CLOSING = "When you exit, the files in this directory are submitted again.";
 
@@ -10,8 +16,26 @@ const UNINFORMATIVE: readonly string[] = [REASONS.merge, REASONS.cancelled, REAS
 
 export const INTERRUPTED = "An earlier run was interrupted. Its edits are in this directory.";
 
-export const promptOf = (briefing: string, text: string): string =>
-  briefing === "" ? text : `${briefing}\n\nThe job was:\n${text}`;
+export const afterBlock = (words: string): string =>
+  `An earlier run was blocked. Its edits are in this directory. It wrote:\n${words}`;
+
+/**
+ * The agent may be a script that reads the job as data. So what we add to every prompt comes last, in lines that are
+ * comments to a shell and easy to drop. JSON gets none.
+ */
+export function promptOf(
+  { briefing, remark, earlier }: Pick<JobRecord, "briefing" | "remark" | "earlier">,
+  text: string,
+): string {
+  const job = briefing === "" ? text : `${briefing}\n\nThe job was:\n${text}`;
+  if (isJson(job)) return job;
+  const lines = [
+    ...remark === "" ? [] : remark.split("\n"),
+    ...earlier === null ? [] : [`An earlier attempt failed. You may read its files in ${earlier}`],
+    RULES,
+  ].map((line) => `# agentq: ${line}\n`);
+  return `${job}${job.endsWith("\n") ? "" : "\n"}\n${lines.join("")}`;
+}
 
 /** @param request the words of a reviewer who has asked for changes */
 export function afterRefusal(

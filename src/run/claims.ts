@@ -21,7 +21,13 @@ export async function holdsClaim(origin: Origin, name: QueueName, token: string)
   return claims.some(({ holder, until }) => holder === claimantOf(token) && until > Date.now());
 }
 
-export async function renewClaim(origin: Origin, name: QueueName, token: string): Promise<void> {
+/** @param forMs 0 gives the claim up */
+export async function renewClaim(
+  origin: Origin,
+  name: QueueName,
+  token: string,
+  forMs: number = CLAIM_MS,
+): Promise<void> {
   const { queue, snapshot } = await openQueue(origin, name);
   await changeClaims(
     queue,
@@ -30,7 +36,7 @@ export async function renewClaim(origin: Origin, name: QueueName, token: string)
       Promise.resolve(
         claims.map((claim) =>
           claim.holder === claimantOf(token) && claim.until > Date.now()
-            ? { ...claim, until: Date.now() + CLAIM_MS }
+            ? { ...claim, until: Date.now() + forMs }
             : claim
         ),
       ),

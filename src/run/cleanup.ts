@@ -1,44 +1,44 @@
 /** Closes the records of jobs that have left their queue unseen, and removes the clones that nobody needs. */
 import fs from "node:fs";
-import { basename, dirname, join } from "node:path";
-import { isUnowned } from "../git/worktree/worktree-lock.ts";
+import { join } from "node:path";
 import { REASONS } from "../landing/queue/chain/reasons.ts";
 import { quietly } from "../platform/quietly.ts";
 import { failureReason } from "../queuefs/worker/reason.ts";
-import { folderOf, inClone, listClones, removeClone } from "./clones.ts";
-import { digestOf } from "./job-text.ts";
+import { inClone, isFree, listClones, removeClone } from "./clones.ts";
+import { KEPT_MS, pruneLogs } from "./logs.ts";
 import { taskOrNull } from "./ownership.ts";
 import { endProcesses } from "./processes.ts";
-import { endingOf, type JobRecord } from "./records.ts";
+import { endingOf, isMessageOf, isUnanswered, type JobRecord } from "./records.ts";
 import type { Run } from "./run.ts";
 import { hasBeenAt } from "./stray-work.ts";
 import { fateElsewhere, lettersOf, recordsOf } from "./summary.ts";
 import { landsByItself, withdraw } from "./withdrawal.ts";
 import { forgetSubmissions, lockClone } from "./workplace.ts";
 
-const KEPT_MS = 7 * 24 * 3600_000;
 /** A broken agent fails every job, so of the jobs that have used all attempts only the last few keep their clones. */
 const MAX_EXHAUSTED = 3;
-
-const isFree = (clone: string): boolean =>
-  isUnowned(dirname(folderOf(clone)), basename(folderOf(clone)));
 
 /** Such a job has ended on another host, or was cancelled while no worker held it. */
 export async function closeVanished(run: Run): Promise<void> {
   const open = recordsOf(run).filter(({ ending, clone }) => !ending && (!clone || isFree(clone)));
-  if (open.length === 0) return;
+  const failed = recordsOf(run).filter(isUnanswered);
+  if (open.length + failed.length === 0) return;
   const messages = await run.deferrals.messages();
   const letters = await lettersOf(run);
+  for (const record of failed) {
+    // The worker of a job that has just failed may not have stored the dead letter yet.
+    if ([...messages, ...letters].some(isMessageOf(record))) continue;
+    const ending = { ...record.ending!, isAnswered: true };
+    quietly(() => run.records.replace(record, { ...record, ending }));
+  }
   for (const record of open) {
-    const isIt = (one: (typeof messages | typeof letters)[number]): boolean =>
-      one.queue === record.queue && one.id === record.id &&
-      (one.token ?? digestOf(one.data)) === record.name;
+    const isIt = isMessageOf(record);
     if (messages.some(isIt)) continue;
     try {
       const letter = letters.findLast(isIt);
       if (record.clone !== null) await abandonClone(run, record, record.clone);
       const fate = await fateElsewhere(run, record, letter);
-      run.records.replace(record, { ...record, ending: endingOf(fate) });
+      run.records.replace(record, { ...record, earlier: null, ending: endingOf(fate) });
     } catch (error) {
       const text = `it has left its queue, but may still land: ${failureReason(error)}`;
       run.options.onProgress?.({ kind: "warn", id: record.id, text });
@@ -59,6 +59,8 @@ async function abandonClone(run: Run, record: JobRecord, clone: string): Promise
     await withdraw(run, record, "cancelled");
   }
 }
+
+const clonesIn = ({ clone, earlier }: JobRecord): (string | null)[] => [clone, earlier];
 
 /** It never throws, because the next run tries again. */
 export function cleanUp({ records, source }: Run): void {
@@ -83,12 +85,15 @@ export function cleanUp({ records, source }: Run): void {
     if (record.clone !== null && (isOld || hasLanded || surplus.includes(one))) {
       const now = { ...record, clone: null, stage: "idle" as const };
       remove(record.clone, () => records.replace(record, now));
-    } else if (isOld && (isReported || hasLanded)) quietly(() => records.replace(record, null));
+    } else if (isOld && (isReported || hasLanded) && !isUnanswered(record)) {
+      quietly(() => records.replace(record, null));
+    }
   }
+  pruneLogs(source.directory);
   // A record that cannot be read may name any clone.
   const isOrphan = (clone: string): boolean =>
-    records.list().every((record) => record !== null && record.clone !== clone);
-  const named = new Set(records.list().map((record) => record?.clone));
+    records.list().every((record) => record !== null && !clonesIn(record).includes(clone));
+  const named = new Set(records.list().flatMap((record) => record ? clonesIn(record) : []));
   for (const clone of listClones(source)) {
     if (!named.has(clone)) remove(clone, () => isOrphan(clone));
   }

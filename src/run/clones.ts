@@ -6,6 +6,7 @@ import { namesIn, readIfPresent } from "../git/files.ts";
 import { LENDER_FILE } from "../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../git/repository/repository.ts";
 import { openWorkTree } from "../git/worktree/work-tree.ts";
+import { isUnowned } from "../git/worktree/worktree-lock.ts";
 import { copyLocalFiles, findLocalFiles } from "../landing/checks/checkouts/local-files.ts";
 import type { ClientOptions } from "../landing/client/call/options.ts";
 import { clone as cloneFrom } from "../landing/clone/working-copy/clone.ts";
@@ -13,6 +14,7 @@ import { branchConfigAt } from "../landing/settings/branch-config.ts";
 import { attempt } from "../errors.ts";
 import { writingTo } from "../platform/fs/durable.ts";
 import { randomBytes } from "../platform/hash.ts";
+import { BLOCKED_FILE } from "./blocked.ts";
 import type { Cache } from "./cache.ts";
 import { claimantOf } from "./claims.ts";
 import { writeHooks } from "./hooks.ts";
@@ -45,6 +47,10 @@ export const listClones = (source: Source): string[] =>
  */
 export const folderOf = (clone: string): string =>
   basename(clone) === basename(dirname(clone)) ? dirname(clone) : clone;
+
+/** Whether no worker holds the clone's lock. */
+export const isFree = (clone: string): boolean =>
+  isUnowned(dirname(folderOf(clone)), basename(folderOf(clone)));
 
 /** The flags that lead a suggested command to a job's clone. */
 export const flagsFor = (clone: string): Flags => ({ repo: clone, remote: null });
@@ -103,6 +109,7 @@ export function protectClone(
     .filter(({ path }) => !fs.existsSync(join(directory, path)));
   const excludes = [
     caller && readIfPresent(join(caller.commonDir, "info", "exclude")) || "",
+    `\n${BLOCKED_FILE}\n`,
     ...local.map(({ path }) => `\n/${path.replace(/[\\*?[ ]/g, "\\$&")}\n`),
   ];
   writingTo(gitDir, () => {

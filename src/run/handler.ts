@@ -9,9 +9,11 @@ import {
   isPermanent,
   PauseRequest,
   PermanentFailure,
+  ProgramFailure,
 } from "../queuefs/worker/reason.ts";
 import { wasCancelled } from "../queuefs/worker/renewal.ts";
 import type { Handler, HandlerContext } from "../queuefs/worker/types.ts";
+import { Blocked } from "./blocked.ts";
 import { cleanUp } from "./cleanup.ts";
 import { flagsFor } from "./clones.ts";
 import { hasLanded } from "./decide.ts";
@@ -19,8 +21,10 @@ import { AgentFailure, deliver } from "./delivery.ts";
 import { createFaults } from "./faults.ts";
 import { type Ending, Stopped } from "./job.ts";
 import { digestOf } from "./job-text.ts";
+import { pruneLogs } from "./logs.ts";
 import { progressInSlots, takeOverSlot } from "./old-slots.ts";
 import { endingOf } from "./records.ts";
+import { deferAcquitted, payRefunds } from "./refunds.ts";
 import { labelOf, type Run } from "./run.ts";
 import { fate, fateOfTask } from "./summary.ts";
 import { withdraw } from "./withdrawal.ts";
@@ -53,6 +57,7 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       throw await deferrals.defer(labelOf(place.record.current), ending.obstacle);
     }
     const { task, leftOut } = ending;
+    place.discardEarlier();
     const ofTask = fateOfTask(task, run.beganAt);
     if (leftOut.length > 0) {
       const reason = `task ${task.number} lacks ${leftOut.join(", ")}`;
@@ -67,7 +72,8 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
     tell(id, `task ${task.number} ${task.needs ? "needs approval" : "has landed"}`);
   }
 
-  async function cancel({ record }: Workplace): Promise<void> {
+  async function cancel({ record, discardEarlier }: Workplace): Promise<void> {
+    discardEarlier();
     const task = await withdraw(run, record.current, "cancelled");
     const isLate = task !== null && hasLanded(task);
     const removed = fate("removed", { task: task?.number ?? null, reason: "it was cancelled" });
@@ -77,24 +83,32 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
   /** @throws {PermanentFailure} unless an earlier submit of the job has landed */
   async function giveUp(place: Workplace, error: unknown): Promise<void> {
     const { record, use } = place;
-    const { stage, ticket, clone } = record.current;
+    const { stage, ticket, clone, earlier } = record.current;
+    const cause = error instanceof AgentFailure ? error.cause : error;
+    const blocked = cause instanceof Blocked ? cause.words : null;
     const withdrawn = await withdraw(run, record.current, "dead");
     if (withdrawn !== null && hasLanded(withdrawn)) {
       const leftOut = clone === null ? [] : ["edits that could not be submitted"];
+      if (blocked !== null) leftOut[0] = `the rest of the job, because ${failureReason(cause)}`;
       return await complete(place, { task: withdrawn, leftOut });
     }
-    // A dead letter's repair must not keep others from the task. Work that `submit` stopped goes on after a retry.
-    if (stage !== "idle" && stage !== "finished") {
+    // A dead letter's repair must not keep others from the task. Blocked work, and work that `submit` stopped, goes on after a retry.
+    if (stage !== "idle" && stage !== "finished" && blocked === null) {
       if (ticket !== null && clone !== null) {
         await use((client) => client.reopen(undefined, { abort: true })).catch(() => {});
       }
       record.update({ stage: "idle", isSpoiled: true });
     }
-    const cause = error instanceof AgentFailure ? error.cause : error;
+    if (error instanceof AgentFailure && error.failure.kept === null && earlier !== null) {
+      // Only the earlier attempt has edits.
+      await place.discardClone();
+      record.update({ clone: earlier, earlier: null, isSpoiled: true });
+    }
+    place.discardEarlier();
     const { task } = record.current;
     const dead = cause instanceof Stopped
       ? fate(cause.outcome, { task, reason: cause.why, command: cause.command })
-      : fate("dead-letter", { task, reason: failureReason(cause) });
+      : fate("dead-letter", { task, reason: failureReason(cause), blocked });
     record.update({ ending: endingOf(dead, !isPermanent(cause)) });
     cleanUp(run);
     throw isPermanent(cause) ? cause : new PermanentFailure("no attempt is left", { cause });
@@ -103,24 +117,34 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
   async function attempt(message: Job, context: HandlerContext): Promise<void> {
     const signal = AbortSignal.any([context.signal, context.stopping!]);
     const place = hold(message, context.queue!, signal);
+    let reason: string | null = null;
     try {
       await complete(place, await deliver(run, place, message, context, signal));
       faults.clear();
     } catch (error) {
       const isAgents = error instanceof AgentFailure;
+      // A timeout, or the status of a permanent failure, says nothing about the program.
+      const mayBePrograms = isAgents && error.cause instanceof ProgramFailure &&
+        !error.cause.isPermanent && !signal.aborted;
+      const acquittal = mayBePrograms
+        ? run.blame.failed(place.record.current, error.failure)
+        : null;
       const isLast = isAgents
-        ? error.isLast
+        ? error.isLast && acquittal === null
         : isPermanent(error) || isAgentqError(error, "payload-invalid");
       // A cancel may have ended the task first.
       if (isLast) await context.renew?.();
       if (wasCancelled(context.signal)) await cancel(place);
       signal.throwIfAborted();
       if (isLast) return await giveUp(place, error);
-      if (isAgents) await place.discardClone();
-      throw error;
+      if (isAgents && error.failure.kept === null) await place.discardClone();
+      reason = failureReason(isAgents ? error.cause : error);
+      throw isAgents && acquittal ? await deferAcquitted(run, acquittal, error.cause) : error;
     } finally {
-      quietly(() => place.record.update({ lease: null }));
+      quietly(() => place.record.update({ lease: null, reason }));
       place.leave();
+      payRefunds(run);
+      pruneLogs(source.directory);
     }
   }
 
@@ -145,10 +169,12 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       const error = thrown instanceof AgentFailure ? thrown.cause : thrown;
       const reason = failureReason(error);
       run.seen.set(label, { ...job, reason });
-      tell(job.id, error instanceof Deferral ? reason : "");
+      // The worker reports a pause itself.
+      tell(job.id, error instanceof Deferral && !error.pausesWorker ? reason : "");
       const isForTheWorker = thrown instanceof AgentFailure || isPermanent(error) ||
         error instanceof Deferral || error instanceof PauseRequest ||
-        isAgentqError(error, "command-not-started", "current-directory-gone");
+        isAgentqError(error, "command-not-started", "current-directory-gone") ||
+        isAgentqError(error, "interrupted") && run.starts === options.maxRuns;
       if (isPermanent(error)) faults.clear();
       else context.stopping!.throwIfAborted();
       throw isForTheWorker || context.signal.aborted ? error : await afterFault(label, error);

@@ -1,6 +1,7 @@
 /** Reads a job's text. Only its title is published. */
 import { withoutSkipMarkers } from "../landing/integrate/skip-ci.ts";
 import { hash } from "../platform/hash.ts";
+import { withoutNotes } from "../queuefs/note.ts";
 import { PermanentFailure } from "../queuefs/worker/reason.ts";
 import { withoutSecrets } from "../secrets/redactor.ts";
 import { linesOf } from "./after-lines.ts";
@@ -28,7 +29,7 @@ export function withoutOrders(text: string): string {
 
 /** Stands in for the token of a message that has none. */
 export const digestOf = (data: Uint8Array | null): string =>
-  hash("sha256", new TextDecoder().decode(data ?? undefined).trim()).slice(0, 12);
+  hash("sha256", withoutNotes(new TextDecoder().decode(data ?? undefined)).trim()).slice(0, 12);
 
 /**
  * @param skipped the lines that only name other jobs, and so are no title

@@ -6,7 +6,15 @@ import type { TaskStatusDocument } from "../landing/client/commands/presentation
 import { CHANGES_REQUESTED } from "../landing/queue/chain/decision-text.ts";
 import { systemClock } from "../platform/clock.ts";
 import { PauseRequest, PermanentFailure } from "../queuefs/worker/reason.ts";
-import { afterRefusal, afterStop, afterStrayWork, INTERRUPTED, promptOf } from "./briefing.ts";
+import { Blocked } from "./blocked.ts";
+import {
+  afterBlock,
+  afterRefusal,
+  afterStop,
+  afterStrayWork,
+  INTERRUPTED,
+  promptOf,
+} from "./briefing.ts";
 import { flagsFor, inClone } from "./clones.ts";
 import { decide, type Facts, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
@@ -60,7 +68,7 @@ export interface JobContext {
   readonly maxRepairs: number;
   /** The key's task. The job's own claim is not shown. @throws {Stopped} if the task is another job's */
   readTask(): Promise<TaskStatusDocument | null>;
-  /** @throws if the job may start no further agent */
+  /** Call it once for each start of the agent. @throws if the job may start no further one */
   assertMayRun(): void;
   /** @throws if the job has been cancelled, or has gone to another worker */
   assertHeld(): Promise<void>;
@@ -104,22 +112,26 @@ export async function runJob(context: JobContext): Promise<Ending> {
   }
 
   async function runAgent(task: TaskStatusDocument | null): Promise<void> {
-    const { briefing } = record.current;
     try {
-      await context.runAgent(promptOf(briefing, job.text), task);
+      await context.runAgent(promptOf(record.current, job.text), task);
     } catch (error) {
       if (error instanceof PauseRequest) {
-        record.update({ stage: "unfinished", briefing: briefing || INTERRUPTED });
+        record.update({ stage: "unfinished", remark: record.current.remark || INTERRUPTED });
+        throw error;
+      }
+      const hasSubmitted = newestTicket(await readTask()) !== newestTicket(task);
+      if (error instanceof Blocked) {
+        const goesOn = { stage: "unfinished" as const, remark: afterBlock(error.words) };
+        // What the agent has submitted is withdrawn, and a retry repairs that task.
+        record.update(hasSubmitted ? { stage: "idle", isSpoiled: true } : goesOn);
         throw error;
       }
       // An agent may fail after it has submitted by itself. Then its task decides.
-      if (newestTicket(await readTask()) !== newestTicket(task)) {
-        return record.update({ stage: "idle" });
-      }
+      if (hasSubmitted) return record.update({ stage: "idle" });
       record.update({ stage: task === null ? "idle" : "failed", isSpoiled: true });
       throw error;
     }
-    record.update({ stage: "finished" });
+    record.update({ stage: "finished", remark: "" });
   }
 
   async function begin(): Promise<void> {
@@ -128,7 +140,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
     onStep("the agent is working");
     record.update({
       ...{ stage: "running", ticket: null, base: head(), repairs: 0, briefing: "" },
-      ...{ hasBegun: true, wasReminded: false },
+      ...{ hasBegun: true, wasReminded: false, remark: "", newFiles: [] },
     });
     await runAgent(null);
   }
@@ -152,7 +164,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
     const reopened = await reopen(task);
     if (reopened === null) return record.update({ stage: "idle", repairs: repairs - 1 });
     const request = task.ended?.reason?.startsWith(CHANGES_REQUESTED) ? task.ended.reason : null;
-    record.update({ briefing: afterRefusal(reopened, result, request) });
+    record.update({ briefing: afterRefusal(reopened, result, request), remark: "" });
     await runAgent(task);
   }
 

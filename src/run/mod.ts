@@ -7,7 +7,6 @@
  *
  * Begin with decide.ts, which has the rules.
  */
-import { join } from "node:path";
 import { withCallerFlags } from "../advice/spell.ts";
 import { isAgentqError } from "../errors.ts";
 import { queueFlagsOf } from "../landing/client/call/caller.ts";
@@ -18,7 +17,8 @@ import { checkArgument } from "../queuefs/arguments.ts";
 import { commandHandler } from "../queuefs/command-handler.ts";
 import type { QueueBackend } from "../queuefs/contract.ts";
 import { checkQueueList } from "../queuefs/names.ts";
-import { startWorker } from "../queuefs/worker.ts";
+import { startWorker, type Worker } from "../queuefs/worker.ts";
+import { createBlame } from "./blame.ts";
 import { openCache } from "./cache.ts";
 import { cleanUp, closeVanished } from "./cleanup.ts";
 import { createDeferrals } from "./deferral.ts";
@@ -80,10 +80,15 @@ export async function runJobs(
     const cache = openCache(source, await origin.objectFormat?.(signal) ?? undefined);
     const deferrals = createDeferrals(backend, queues);
     const clientOptions = { branch, namespace, state };
+    const { maxAttempts = 5, backoff = {} } = options.worker ?? {};
+    const draining = new AbortController();
     const run: Run = {
       ...{ backend, queues, argv, source, cache, deferrals, clientOptions, beganAt: Date.now() },
       options: { ...options, state, agent: how },
-      records: openRecords(join(source.directory, "records"), backend.identity()),
+      records: openRecords(source.directory, backend),
+      blame: createBlame({ maxAttempts, backoff }),
+      drain: (why) => draining.abort(why),
+      starts: 0,
       use: clientIn(cache, clientOptions),
       seen: new Map((await deferrals.messages()).map(({ queue, id, token }) => [
         labelOf({ queue, id }),
@@ -92,7 +97,7 @@ export async function runJobs(
     };
     return await withCallerFlags(() => queueFlagsOf(context), async () => {
       await closeVanished(run);
-      await work(run, signal);
+      await work(run, signal, draining.signal);
       await closeVanished(run);
       for (const { id, clone } of keptSlots(source)) {
         const text =
@@ -108,10 +113,10 @@ export async function runJobs(
   }
 }
 
-async function work(run: Run, signal: AbortSignal): Promise<void> {
+async function work(run: Run, signal: AbortSignal, draining: AbortSignal): Promise<void> {
   const { worker: given = {}, graceMs, onProgress } = run.options;
   const stop = (): void => void worker.stop(graceMs).catch(ignore);
-  const worker = startWorker(run.backend, run.queues, createHandler(run, stop), {
+  const worker: Worker = startWorker(run.backend, run.queues, createHandler(run, stop), {
     ...given,
     create: false,
     // The handler counts the attempts, because a job whose last worker died may have landed.
@@ -124,8 +129,12 @@ async function work(run: Run, signal: AbortSignal): Promise<void> {
   });
   signal.addEventListener("abort", stop);
   if (signal.aborted) stop();
+  draining.addEventListener("abort", worker.drain);
   try {
     await worker.done;
+    if (draining.aborted && (await run.deferrals.messages()).length > 0) {
+      onProgress?.({ kind: "warn", text: `the run has ended, because ${draining.reason}` });
+    }
   } catch (error) {
     // The summary names the jobs that have failed, and those that are left.
     if (!isAgentqError(error, "too-many-failures")) throw error;

@@ -14,9 +14,12 @@ import type { WorkerOptions } from "../queuefs/worker.ts";
 import type { CheckOptions } from "./job.ts";
 import type { RunDocument } from "./schema.ts";
 
-/** `step`: a job has reached a new step. `end`: the worker has let go of it. The other kinds come from the landing queue's client. */
+/**
+ * `step`: a job has reached a new step. `end`: the worker has let go of it. `output`: redacted lines of its agent.
+ * The other kinds come from the landing queue's client.
+ */
 export interface RunEvent extends Omit<ProgressEvent, "kind"> {
-  readonly kind: ProgressEvent["kind"] | "step" | "end";
+  readonly kind: ProgressEvent["kind"] | "step" | "end" | "output";
   /** The job's id. */
   readonly id?: string;
 }
@@ -24,9 +27,11 @@ export interface RunEvent extends Omit<ProgressEvent, "kind"> {
 export interface RunOptions extends Settings {
   /** How often a job's refusal goes back to the agent. Defaults to 2. */
   readonly repairs?: number | undefined;
+  /** Ends the run after this many starts of the agent, repairs included. Submitted work still lands. */
+  readonly maxRuns?: number | undefined;
   readonly worker?: Omit<WorkerOptions, "create">;
   /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. */
-  readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env">;
+  readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env" | "redact">;
   readonly checks?: CheckOptions;
   /** Also reports the dead letters that are older than this run. */
   readonly failOnDeadLetters?: boolean | undefined;
@@ -43,6 +48,7 @@ const part = z.optional(z.looseObject({}));
 const runOptions = z.strictObject({
   ...clientOptions.shape,
   repairs: z.optional(integer(0)),
+  maxRuns: z.optional(integer(1)),
   worker: z.optional(z.looseObject({ maxAttempts: z.optional(integer(1)), onEvent: callback() })),
   agent: part,
   checks: part,

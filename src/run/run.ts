@@ -1,6 +1,7 @@
 /** What the jobs of one run share. */
 import type { ClientOptions } from "../landing/client/call/options.ts";
 import type { QueueBackend } from "../queuefs/contract.ts";
+import type { Blame } from "./blame.ts";
 import type { Cache } from "./cache.ts";
 import type { Deferrals } from "./deferral.ts";
 import type { RunOptions } from "./options.ts";
@@ -17,10 +18,15 @@ export interface Run {
   readonly cache: Cache;
   readonly records: Records;
   readonly deferrals: Deferrals;
+  readonly blame: Blame;
+  /** Takes no further job, and ends the run after those that it holds. `why` completes "the run ends, because". */
+  drain(why: string): void;
   /** They select the landing queue. */
   readonly clientOptions: ClientOptions;
   /** Calls a client without a work tree. It goes on working after the run is stopped. */
   readonly use: UseClient;
+  /** How many starts of the agent have been granted. */
+  starts: number;
   /** The jobs that were waiting at the start, or have been delivered since, by `labelOf`. */
   readonly seen: Map<string, SeenJob>;
 }
@@ -30,7 +36,7 @@ export interface SeenJob {
   readonly id: string;
   readonly token?: string | undefined;
   /** Why it is unfinished. */
-  readonly reason?: string;
+  readonly reason?: string | null;
 }
 
 /** An id is unique only within its queue. */

@@ -19,6 +19,34 @@ export const jobReport = z.object({
   command: z.nullable(z.string()),
   /** The clone that keeps the job's edits. */
   clone: z.nullable(z.string()),
+  /** The name of its dead letter, as `queue failed retry` takes it. */
+  failed: z.nullable(z.string()),
+  /** What the agent wrote to say that it cannot finish. */
+  blocked: z.nullable(z.string()),
+  /** How far an unfinished job has come. */
+  stage: z.nullable(
+    z.enum(["waiting", "preparing", "working", "repairing", "landing", "interrupted", "elsewhere"]),
+  ),
+  /** When a worker of this host first took the job, and when it ended. */
+  startedAt: z.nullable(z.number()),
+  endedAt: z.nullable(z.number()),
+  /** How often this host has started the agent. */
+  runs: z.int(),
+  /** The first 100 files that the agent has created. */
+  newFiles: z.array(z.string()),
+  /** The end of the agent's output. */
+  lastWords: z.nullable(z.string()),
+  log: z.nullable(z.string()),
+});
+
+/** What has become of a job. */
+export const fateSchema = z.pick(jobReport, {
+  outcome: true,
+  task: true,
+  landedAt: true,
+  reason: true,
+  command: true,
+  blocked: true,
 });
 
 export const runDocument = z.object({
@@ -27,5 +55,6 @@ export const runDocument = z.object({
   jobs: z.array(jobReport),
 });
 
+export type Fate = z.infer<typeof fateSchema>;
 export type JobReport = z.infer<typeof jobReport>;
 export type RunDocument = z.infer<typeof runDocument>;

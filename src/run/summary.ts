@@ -6,18 +6,18 @@ import type { DeadLetter } from "../queuefs/contract.ts";
 import { hasLanded } from "./decide.ts";
 import { isOwnTask, taskOrNull } from "./ownership.ts";
 import type { JobRecord } from "./records.ts";
+import { reportOf } from "./report.ts";
 import { labelOf, type Run, type SeenJob } from "./run.ts";
-import type { JobReport, RunDocument } from "./schema.ts";
-
-export type Fate = Omit<JobReport, "id" | "queue" | "clone">;
+import type { Fate, JobReport, RunDocument } from "./schema.ts";
 
 export const fate = (outcome: Fate["outcome"], more: Partial<Fate> = {}): Fate => ({
   outcome,
-  ...{ task: null, landedAt: null, reason: null, command: null },
+  ...{ task: null, landedAt: null, reason: null, command: null, blocked: null },
   ...more,
 });
 
-const isGood = ({ outcome }: Fate): boolean => outcome === "landed" || outcome === "landed-earlier";
+export const isGood = ({ outcome }: Fate): boolean =>
+  outcome === "landed" || outcome === "landed-earlier";
 
 /** The fate of a job that has left its queue, and is no dead letter. */
 export function fateOfTask(task: TaskStatusDocument | null, beganAt: number): Fate {
@@ -60,19 +60,22 @@ export async function summarize(run: Run): Promise<RunDocument> {
   const { beganAt, seen, options } = run;
   const waiting = await run.deferrals.messages();
   const letters = await lettersOf(run);
-  const records = recordsOf(run);
+  // Without a token, the newest record of an id is the likeliest.
+  const records = recordsOf(run).sort((a, b) => b.startedAt - a.startedAt);
   /** Whether the message or dead letter is that of the job. Without a token, only the id can tell. */
   const isOf = (job: SeenJob) => (one: Omit<SeenJob, "reason">): boolean =>
     labelOf(one) === labelOf(job) && (!one.token || !job.token || one.token === job.token);
   const reports: (JobReport & Pick<SeenJob, "token">)[] = [];
-  function add({ id, queue, token }: SeenJob, fate: Fate, clone: string | null = null): void {
-    reports.push({ id, queue, ...fate, clone, token });
+  function add(job: SeenJob & { state?: string }, fate: Fate, record: JobRecord | undefined): void {
+    const known = record && { record, directory: run.source.directory };
+    const report = reportOf(job, fate, known, letters.findLast(isOf(job)));
+    reports.push({ ...report, token: job.token });
   }
 
   for (const job of waiting) {
     if (reports.some(isOf(job))) continue;
     const reason = seen.get(labelOf(job))?.reason ?? null;
-    add(job, fate("unfinished", { reason }), records.find(isOf(job))?.clone);
+    add(job, fate("unfinished", { reason }), records.find(isOf(job)));
   }
   const due = records.filter((record) => {
     const { ending } = record;
@@ -93,7 +96,7 @@ export async function summarize(run: Run): Promise<RunDocument> {
     add(
       record,
       now.outcome === "removed" && recorded.outcome !== "approval" ? recorded : now,
-      record.clone,
+      record,
     );
   }
   for (const job of [...seen.values(), ...options.failOnDeadLetters ? letters : []]) {
@@ -101,7 +104,7 @@ export async function summarize(run: Run): Promise<RunDocument> {
     const letter = letters.findLast((one) =>
       isOf(job)(one) && (one === job || one.token || (one.failedAt ?? Infinity) >= beganAt)
     );
-    add(job, await fateElsewhere(run, job, letter), records.find(isOf(job))?.clone);
+    add(job, await fateElsewhere(run, job, letter), records.find(isOf(job)));
   }
 
   const order = [...seen.keys()];
@@ -111,16 +114,15 @@ export async function summarize(run: Run): Promise<RunDocument> {
   await options.onResult?.(document);
   for (const record of records) {
     const { ending, clone } = record;
-    if (ending === null || waiting.some(isOf(record))) continue;
-    const isDone = isGood(ending.fate) && clone === null;
-    if (!isDone && !due.includes(record)) {
-      if (ending.fate.outcome !== "removed" || ending.isReported) continue;
+    if (ending === null || ending.isReported || waiting.some(isOf(record))) continue;
+    if (!due.includes(record)) {
+      if (ending.fate.outcome !== "removed") continue;
       const kept = clone === null ? "" : `. Its clone is ${clone}`;
       const text = `job ${record.id} was removed from ${record.queue}${kept}`;
       options.onProgress?.({ kind: "warn", id: record.id, text });
     }
     const reported = { ...record, ending: { ...ending, isReported: true } };
-    quietly(() => run.records.replace(record, isDone ? null : reported));
+    quietly(() => run.records.replace(record, reported));
   }
   return document;
 }

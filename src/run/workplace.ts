@@ -24,9 +24,10 @@ export interface Workplace {
   readonly use: UseClient;
   /** Takes the record's clone. Returns false if another worker still has it, with work that must go on. */
   enter(): Promise<boolean>;
-  /** Replaces the job's clone with a new one. */
+  /** Replaces the job's clone with a new one. That of a failed attempt stays, as the record's `earlier`. */
   renewClone(): Promise<void>;
   discardClone(): Promise<void>;
+  discardEarlier(): void;
   leave(): void;
 }
 
@@ -71,8 +72,22 @@ export function openWorkplace(
     leave();
   }
 
+  function discardEarlier(): void {
+    const { earlier } = record.current;
+    if (earlier === null) return;
+    record.update({ earlier: null });
+    removeClone(earlier);
+  }
+
+  async function setAside(clone: string): Promise<void> {
+    discardEarlier();
+    await forgetSubmissions(run, clone);
+    record.update({ clone: null, isSpoiled: false, earlier: clone });
+    leave();
+  }
+
   return {
-    ...{ record, leave, discardClone },
+    ...{ record, leave, discardClone, discardEarlier },
     use: (call) =>
       clientIn({ directory: record.current.clone!, settings: run.source.login }, options)(call),
     async enter() {
@@ -88,7 +103,9 @@ export function openWorkplace(
       return true;
     },
     async renewClone() {
-      await discardClone();
+      const { clone: old, isSpoiled } = record.current;
+      if (old !== null && isSpoiled) await setAside(old);
+      else await discardClone();
       const clone = newClonePath(run.source, record.current.id);
       lock = lockClone(clone);
       try {

@@ -21,6 +21,8 @@ export interface Pause {
 
 interface StartedJob {
   requestedPause(reason: string): void;
+  /** The job has shown nothing about the pause, so another may start in its place. */
+  deferred(): void;
   /** The job has succeeded or failed. */
   finished(): void;
 }
@@ -46,6 +48,9 @@ export function createPause(
             : Math.min(2 * current.intervalMs, MAX_INTERVAL_MS);
           current = { intervalMs, nextStart: now() + intervalMs };
           tell({ type: "paused", id, reason, afterMs: intervalMs });
+        },
+        deferred() {
+          if (current !== null && current === startedIn) current.nextStart = now();
         },
         finished() {
           if (current === null || current !== startedIn) return;

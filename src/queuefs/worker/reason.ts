@@ -73,10 +73,13 @@ export class PauseRequest extends Error {
 export class Deferral extends Error {
   override readonly name: string = "Deferral";
   readonly delayMs: number;
+  /** The worker also pauses, and so tries another job next. */
+  readonly pausesWorker: boolean;
 
-  constructor(message: string, delayMs: number) {
+  constructor(message: string, delayMs: number, { pausesWorker = false } = {}) {
     super(message);
     this.delayMs = delayMs;
+    this.pausesWorker = pausesWorker;
   }
 }
 

@@ -14,7 +14,7 @@ interface Options {
   env?: Record<string, string>;
 }
 
-/** @param script gets `$text`, `$id`, and `$round`, which is `job` or `repair` */
+/** @param script gets `$prompt`, `$text` without the closing remarks, `$id`, and `$round`, which is `job` or `repair` */
 export async function night(script: string, { check = ":", settings = {}, env }: Options = {}) {
   const config = { requires: "0.17", verify: `${check}; test ! -e broken`, ...settings };
   const files = { list: "0\n", ...settings && { "agentq.json": JSON.stringify(config) } };
@@ -25,7 +25,9 @@ export async function night(script: string, { check = ":", settings = {}, env }:
   writeFileSync(
     program,
     `#!/bin/sh
-text=$(cat); id=$AGENTQ_KEY; round=job
+prompt=$(cat); text=\${prompt%%
+
+# agentq:*}; id=$AGENTQ_KEY; round=job
 case $text in *"could not be submitted"* | *"has not landed"*) round=repair ;; esac
 echo "$id $round" >> $MARKS/runs
 once() { mkdir "$MARKS/$1" 2>/dev/null; }

@@ -86,7 +86,10 @@ function hasPlainFolders(top: string, path: string): boolean {
 }
 
 /** The values in the files that would count as secrets if they were environment variables. */
-function secretsOfFiles(files: readonly LocalFile[], variables: readonly string[]): string[] {
+export function secretsOfFiles(
+  files: readonly LocalFile[],
+  variables: readonly string[],
+): string[] {
   return files.flatMap(({ source }) => {
     const text = decodeSavedText(fs.readFileSync(source));
     return [...text.matchAll(ASSIGNMENT)].flatMap(

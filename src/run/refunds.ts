@@ -1,0 +1,49 @@
+/** Carries out what blame.ts decides when the agent's program is at fault. */
+import { quietly } from "../platform/quietly.ts";
+import { Deferral, failureReason } from "../queuefs/worker/reason.ts";
+import type { Acquittal, Refund } from "./blame.ts";
+import { INTERRUPTED } from "./briefing.ts";
+import type { JobRecord } from "./records.ts";
+import { labelOf, type Run } from "./run.ts";
+
+function refunded(record: JobRecord, { attempts, kept }: Refund): JobRecord {
+  const now = { ...record, refunds: record.refunds + attempts };
+  const isCurrent = kept?.clone === record.clone && record.isSpoiled;
+  const isEarlier = kept?.clone === record.earlier && record.clone === null;
+  if (kept === null || !isCurrent && !isEarlier) return now;
+  return {
+    ...{ ...now, ...kept, stage: "unfinished", isSpoiled: false },
+    earlier: isEarlier ? null : record.earlier,
+    remark: record.remark || INTERRUPTED,
+  };
+}
+
+/** Gives the jobs of the streak their attempts and edits back. A job that is at work gets them at a later call. */
+export function payRefunds({ blame, records }: Run): void {
+  quietly(() =>
+    blame.settle((refund) => {
+      const record = records.read(refund.job);
+      if (record === null || record.ending !== null) return true;
+      return record.lease === null && records.replace(record, refunded(record, refund));
+    })
+  );
+}
+
+/** Returns the error that gives the message back. It ends the run if waiting cannot help any job. */
+export async function deferAcquitted(
+  run: Run,
+  { delayMs, pausesWorker }: Acquittal,
+  cause: unknown,
+): Promise<Deferral> {
+  const { blame, deferrals, options: { worker: { untilEmpty, maxFailures = Infinity } = {} } } =
+    run;
+  const reason = failureReason(cause);
+  const isOver = blame.size() >= maxFailures || untilEmpty &&
+      (await deferrals.messages()).map(labelOf)
+        .every((label) => blame.isHopeless(label) || deferrals.isDeferred(label));
+  if (isOver) {
+    run.drain(`${blame.size()} different jobs have failed in a row, the last with ${reason}`);
+  }
+  const message = `the agent fails on every job, so this uses no attempt: ${reason}`;
+  return new Deferral(message, delayMs, { pausesWorker });
+}
