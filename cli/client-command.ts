@@ -4,6 +4,7 @@ import { AgentqError, isAgentqError } from "../src/errors.ts";
 import { type Client, createClient } from "../src/landing/client/commands/mod.ts";
 import type { ResultDocument } from "../src/landing/client/commands/schemas.ts";
 import { whenWaiting } from "../src/platform/waiting.ts";
+import { readJobs } from "../src/run/client.ts";
 import { sourceOf } from "./args/settings.ts";
 import { type CommandModule, type Flags, GLOBAL_FLAGS } from "./args/spec.ts";
 import type { Context } from "./context.ts";
@@ -80,6 +81,7 @@ export function command(
         },
         context.repositoryOrNull,
         namesBranch,
+        readJobs,
       );
       const options = Object.fromEntries(
         Object.entries(flags).filter(([name, value]) =>

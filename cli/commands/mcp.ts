@@ -1,7 +1,7 @@
 /** `agentq mcp`: serves the client's methods as MCP tools on stdin and stdout. Only this command loads the SDK. */
 import { McpServer } from "@modelcontextprotocol/server";
 import { serveStdio, StdioServerTransport } from "@modelcontextprotocol/server/stdio";
-import { openClient } from "../../src/landing/client/commands/mod.ts";
+import { openClient } from "../../src/run/client.ts";
 import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
 import { createCaller } from "../mcp/calls.ts";

@@ -2,12 +2,20 @@
 import process from "node:process";
 import { AgentqError } from "../../src/errors.ts";
 import { shellWord } from "../../src/platform/process/shell-word.ts";
-import { type JobReport, type RunEvent, runJobs, type RunOptions } from "../../src/run/mod.ts";
+import {
+  type JobReport,
+  type RunEvent,
+  runJobs,
+  type RunOptions,
+  runStatus,
+} from "../../src/run/mod.ts";
 import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
 import { escapeLine } from "../output/escape.ts";
 import { describeRun } from "../output/run.ts";
+import { describeJobs, describeOneJob } from "../output/run-status.ts";
 import { isRoutine } from "../output/states.ts";
+import { terminalColumns } from "../output/table.ts";
 import { milliseconds, queuesOf, shortReason, warn, withBackend } from "./queue/common.ts";
 import { placeOf } from "./queue/create-hint.ts";
 import { programOptions, workerOptions } from "./queue/work.ts";
@@ -16,6 +24,7 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
   const [name, ...agent] = args;
   const queues = queuesOf(name!);
   const { signal } = context;
+  if (flags.status) return showStatus(context, queues, agent, flags);
   return withBackend(context, flags, async (backend) => {
     if (agent.length === 0) {
       throw new AgentqError("usage", "name the agent to run: run QUEUE -- AGENT…");
@@ -45,11 +54,7 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
       } as NonNullable<RunOptions["checks"]>,
       onProgress: progressTo(context),
       onResult(result) {
-        const { where } = placeOf(context, flags);
-        const jobs = result.jobs.map((job) => ({
-          ...job,
-          command: job.command ?? queueCommand(job, where),
-        }));
+        const jobs = withCommands(context, flags, result.jobs);
         context.print({ ...result, jobs }, () => describeRun(jobs));
       },
     });
@@ -57,7 +62,38 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
   }, { queue: queues[0], long: true });
 }
 
+async function showStatus(
+  context: Context,
+  queues: readonly string[],
+  [id, ...more]: readonly string[],
+  flags: Flags,
+): Promise<number> {
+  if (more.length > 0) throw new AgentqError("usage", "--status takes one job's id, and no agent");
+  const { settings, signal } = context;
+  const result = await withBackend(
+    context,
+    flags,
+    (backend) => runStatus(backend, queues, { ...settings, signal, id }),
+    { queue: queues[0] },
+  );
+  const jobs = withCommands(context, flags, result.jobs);
+  const now = Date.now();
+  context.print(
+    { ...result, jobs },
+    () =>
+      id === undefined
+        ? describeJobs(jobs, now, terminalColumns())
+        : jobs.map((job) => describeOneJob(job, now)).join("\n\n"),
+  );
+  return 0;
+}
+
 /** Only the command line knows how its user names the backend. */
+function withCommands(context: Context, flags: Flags, jobs: readonly JobReport[]): JobReport[] {
+  const { where } = placeOf(context, flags);
+  return jobs.map((job) => ({ ...job, command: job.command ?? queueCommand(job, where) }));
+}
+
 function queueCommand(
   { outcome, queue, id, failed, blocked }: JobReport,
   where: string,

@@ -2,18 +2,9 @@
 import { counted } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
+import { OUTCOME_WORDS } from "../../src/run/report.ts";
 import { shortReason } from "../commands/queue/common.ts";
 import { escapeLine } from "./escape.ts";
-
-const WORDS: Readonly<Record<JobReport["outcome"], string>> = {
-  "landed": "landed",
-  "landed-earlier": "landed earlier",
-  "approval": "awaiting approval",
-  "incomplete": "incomplete",
-  "dead-letter": "failed",
-  "unfinished": "unfinished",
-  "removed": "removed",
-};
 
 function describeJob(job: JobReport, name: string): string[] {
   const { outcome, task, landedAt, reason, command, clone } = job;
@@ -21,20 +12,28 @@ function describeJob(job: JobReport, name: string): string[] {
     ? `task ${task}, on ${new Date(landedAt!).toISOString().slice(0, 16).replace("T", " at ")} UTC`
     : reason && shortReason(reason);
   return [
-    `${name} ${WORDS[outcome]}${detail ? `: ${detail}` : ""}`,
+    `${name} ${OUTCOME_WORDS[outcome]}${detail ? `: ${detail}` : ""}`,
     ...clone === null || command?.includes(clone) ? [] : [`  Its clone is ${clone}`],
     ...command === null ? [] : [`  ${command}`],
   ];
 }
 
-export function describeRun(jobs: readonly JobReport[]): string {
+/** Names a job by its id, and by its queue too if another queue has that id. */
+export const namerOf = (jobs: readonly JobReport[]) => ({ id, queue }: JobReport): string =>
+  jobs.some((other) => other.id === id && other.queue !== queue) ? `${id} in ${queue}` : id;
+
+export function describeCounts(jobs: readonly JobReport[]): string {
   const others = jobs.filter(({ outcome }) => outcome !== "landed");
   const counts = [...groupBy(others, ({ outcome }) => outcome)]
-    .map(([outcome, { length }]) => `, ${length} ${WORDS[outcome]}`);
-  const nameOf = ({ id, queue }: JobReport): string =>
-    jobs.some((other) => other.id === id && other.queue !== queue) ? `${id} in ${queue}` : id;
-  return [
-    ...others.flatMap((job) => describeJob(job, nameOf(job))).map((line) => escapeLine(line)),
-    `${jobs.length - others.length} of ${counted(jobs.length, "job")} landed${counts.join("")}`,
-  ].join("\n");
+    .map(([outcome, { length }]) => `, ${length} ${OUTCOME_WORDS[outcome]}`);
+  return `${jobs.length - others.length} of ${counted(jobs.length, "job")} landed${
+    counts.join("")
+  }`;
+}
+
+export function describeRun(jobs: readonly JobReport[]): string {
+  const nameOf = namerOf(jobs);
+  const lines = jobs.filter(({ outcome }) => outcome !== "landed")
+    .flatMap((job) => describeJob(job, nameOf(job)));
+  return [...lines.map(escapeLine), describeCounts(jobs)].join("\n");
 }

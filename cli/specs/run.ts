@@ -22,9 +22,18 @@ export const RUN_COMMAND: CommandSpec = {
     "Exit codes: 0 every job has landed, 1 some have not, 2 error.",
   arguments: [
     argument("queue", "the queue, or a list such as high,low with the most urgent first"),
-    argument("agent", "the program and its arguments", { variadic: true }),
+    argument("agent", "the program and its arguments, or with --status a job's id", {
+      variadic: true,
+      required: false,
+    }),
   ],
   flags: [
+    {
+      name: "status",
+      kind: "boolean",
+      argvOnly: true,
+      description: "run nothing, and show each job of the queue, or the one that you name",
+    },
     {
       name: "repairs",
       kind: "integer",
@@ -45,6 +54,9 @@ export const RUN_COMMAND: CommandSpec = {
     ...LANDER_FLAGS,
   ],
   program: true,
-  examples: ["agentq run night --concurrency 4 --until-empty -- claude -p"],
+  examples: [
+    "agentq run night --concurrency 4 --until-empty -- claude -p",
+    "agentq run night --status",
+  ],
   load: () => import("../commands/run.ts"),
 };

@@ -35,6 +35,7 @@ export const KEPT_FLAGS = {
   status: QUEUE,
   sync: QUEUE,
   warm: QUEUE,
+  run: QUEUE,
   commit: [],
   hook: [],
   // Each saved submission names its own queue.

@@ -28,14 +28,14 @@ import { checkRun, type RunOptions } from "./options.ts";
 import { openRecords } from "./records.ts";
 import { labelOf, type Run } from "./run.ts";
 import type { RunDocument } from "./schema.ts";
-import { clientIn, sourceOf } from "./source.ts";
+import { clientIn, SILENT, sourceOf } from "./source.ts";
 import { summarize } from "./summary.ts";
 
 export type { RunEvent, RunOptions } from "./options.ts";
 export type { JobReport, RunDocument } from "./schema.ts";
+export { runStatus, type RunStatusOptions } from "./status.ts";
 
 const ignore = (): void => {};
-const SILENT = { update: ignore, line: ignore, warn: ignore, remedy: ignore, stream: ignore };
 
 /**
  * Runs the program `agent` on each job of the queues, and lands its edits, as `agentq run` does.

@@ -12,6 +12,20 @@ export interface KnownJob {
   readonly directory: string;
 }
 
+export const OUTCOME_WORDS: Readonly<Record<JobReport["outcome"], string>> = {
+  "landed": "landed",
+  "landed-earlier": "landed earlier",
+  "approval": "awaiting approval",
+  "incomplete": "incomplete",
+  "dead-letter": "failed",
+  "unfinished": "unfinished",
+  "removed": "removed",
+};
+
+/** The job's stage or outcome, for a person. */
+export const stateOf = ({ stage, blocked, outcome }: JobReport): string =>
+  stage ?? (blocked === null ? OUTCOME_WORDS[outcome] : "blocked");
+
 function stageOf(state: string | undefined, record: JobRecord | undefined): JobReport["stage"] {
   if (state !== "processing") return "waiting";
   if (!record?.lease) return "elsewhere";

@@ -3,6 +3,7 @@
  *
  *   STATE/jobs/ORIGIN/cache/     the fetched objects (cache.ts)
  *   STATE/jobs/ORIGIN/records/   a record for each job (records.ts)
+ *   STATE/jobs/ORIGIN/logs/      a log for each job (logs.ts)
  *   STATE/jobs/ORIGIN/clones/    a folder for each job, with its clone (clones.ts)
  */
 import { join } from "node:path";
@@ -17,7 +18,7 @@ import {
 } from "../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../git/repository/repository.ts";
 import { parseRemoteUrl, resolveRemote } from "../git/transport/remote.ts";
-import type { Context } from "../landing/client/call/context.ts";
+import type { Context, Progress } from "../landing/client/call/context.ts";
 import type { ClientOptions } from "../landing/client/call/options.ts";
 import { type Client, createClient } from "../landing/client/commands/mod.ts";
 import { currentDirectory } from "../platform/fs/directory.ts";
@@ -43,6 +44,23 @@ export interface Source {
   readonly login: readonly ConfigEntry[];
 }
 
+const ignore = (): void => {};
+export const SILENT: Progress = {
+  update: ignore,
+  line: ignore,
+  warn: ignore,
+  remedy: ignore,
+  stream: ignore,
+};
+
+/** @param branch is null if the run has named none */
+export function directoryOf(
+  { state, url, namespace }: Pick<Source, "state" | "url" | "namespace">,
+  branch: string | null,
+): string {
+  return join(state, "jobs", hash("sha256", JSON.stringify([url, branch, namespace])).slice(0, 12));
+}
+
 export function sourceOf(context: Context): Source {
   const caller = context.repositoryOrNull();
   const config = caller?.config ?? openConfig({ repository: null });
@@ -52,11 +70,10 @@ export function sourceOf(context: Context): Source {
   const whole = location.kind === "file" ? location.path : pushUrl;
   const url = withoutPassword(whole);
   const { branch, namespace, stateDirectory: state } = context;
-  const name = hash("sha256", JSON.stringify([url, branch, namespace])).slice(0, 12);
   return {
     ...{ url, namespace, state, caller, config },
     isLocal: location.kind === "file",
-    directory: join(state, "jobs", name),
+    directory: directoryOf({ state, url, namespace }, branch),
     settings: [
       ...ownEntries(config).filter(({ key }) => SETTINGS.test(key)),
       { key: "agentq.namespace", value: namespace },

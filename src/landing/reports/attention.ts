@@ -3,6 +3,7 @@ import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
 import { describeAsked } from "./activity.ts";
 import { type Markup, markup } from "./html.ts";
+import { failedJobsSection, type JobRow } from "./jobs.ts";
 import type { OpenResult } from "./open-tasks.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
 import { describeProcess } from "../queue/chain/process-name.ts";
@@ -16,12 +17,13 @@ export interface Attention {
   readonly branchFailure?: StatusDocument["branchFailure"];
   readonly paused?: StatusDocument["paused"];
   readonly bypassed?: Bypassed | undefined;
+  readonly jobs?: readonly JobRow[];
 }
 
 const needsApproval = ({ status }: OpenResult): boolean => status.needs === "approval";
 
 export function attentionSection(
-  { open = [], branchFailure, paused, bypassed }: Attention,
+  { open = [], branchFailure, paused, bypassed, jobs = [] }: Attention,
   now: number,
 ): Markup {
   const parts = [
@@ -29,6 +31,7 @@ export function attentionSection(
     paused && pausedSection(paused),
     taskSection("approvals", "Waiting for approval", open.filter(needsApproval), now),
     taskSection("open", "Refused and not repaired", open.filter((one) => !needsApproval(one)), now),
+    failedJobsSection(jobs),
     bypassed && bypassedSection(bypassed),
   ].filter((part) => !!part);
   const calm = markup`<p class="section dim">Nothing here needs a person.</p>`;

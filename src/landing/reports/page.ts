@@ -7,6 +7,7 @@ import { wordForReason } from "../clone/tasks/ledger/states.ts";
 import { type Attention, attentionSection } from "./attention.ts";
 import { summarySection } from "./costs/section.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
+import { jobsSection } from "./jobs.ts";
 import { shownRate } from "./rate.ts";
 import type { Bypassed, StatsDocument } from "./schemas.ts";
 import { type Row, timeline } from "./timeline.ts";
@@ -60,6 +61,7 @@ summary { cursor: pointer; }
   grid-template-columns: 48px minmax(0, 5fr) 100px 160px 62px minmax(0, 7fr); }
 .row > span { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 .task { grid-template-columns: 45px minmax(0, 5fr) minmax(0, 2fr) minmax(0, 4fr) 90px minmax(0, 3fr); }
+.job { grid-template-columns: minmax(0, 3fr) 120px 70px 170px minmax(0, 7fr); }
 a { color: var(--running); }
 #attention { margin-top: 12px; }
 #attention section { border-left: 4px solid var(--search); }
@@ -135,7 +137,9 @@ ${attentionSection({ ...attention, bypassed }, now)}
     counts(flaky.map(({ command, count }) => [markup`<code>${command}</code>`, count]))
   }</section>
 </div>
-<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>queued<i class="running"></i>checking<i class="search"></i>failed or extra run<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
+${
+    jobsSection(attention.jobs ?? [])
+  }<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>queued<i class="running"></i>checking<i class="search"></i>failed or extra run<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
 ${rows.length === 0 && markup`<p>Nothing has been submitted to this queue yet.</p>`}
 ${unlisted > 0 && markup`<p class="dim">${unlisted} newer waiting tickets are not shown.</p>`}
 ${timeline(rows)}</html>

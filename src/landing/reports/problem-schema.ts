@@ -20,6 +20,7 @@ export const PROBLEM_CODES = [
   "tasks-unreadable",
   "task-ended",
   "task-elsewhere",
+  "job-failed",
   ...NEEDS.map((need) => `needs-${need}` as const),
 ] as const;
 

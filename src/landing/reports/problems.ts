@@ -7,6 +7,7 @@ import type { TaskStatusDocument } from "../clone/tasks/ledger/schema.ts";
 import { describeProcess } from "../queue/chain/process-name.ts";
 import { taskOrTicketName } from "../queue/chain/task-names.ts";
 import { describeAsked } from "./activity.ts";
+import type { JobRow } from "./jobs.ts";
 import type { Problem } from "./problem-schema.ts";
 import type { QueueStatus } from "./schemas.ts";
 
@@ -17,6 +18,8 @@ export interface Findings {
   readonly unreadable: readonly string[];
   /** Those that a command needs to name a task of this queue. */
   readonly flags: Flags;
+  /** Those of `agentq run` on this machine. */
+  readonly jobs?: readonly JobRow[] | null;
 }
 
 /** The hint is a sentence that has the command in it. */
@@ -30,6 +33,7 @@ export function problemsOf(status: QueueStatus, findings: Findings): Problem[] {
     ...landerProblems(status, findings),
     ...deliveryProblems(status, findings),
     ...ownTaskProblems(status),
+    ...jobProblems(findings),
     ...taskProblems(status, findings),
   ];
   return drafts.map(({ code, message, command, hint, ticket = null, ...named }) => {
@@ -217,6 +221,21 @@ function* ownTaskProblems({ tasks = [], branch }: QueueStatus): Generator<Draft>
       const message = `${label} of ${task.branch} has not landed: ${reason ?? state}`;
       yield { code: "task-elsewhere", message, ...facts };
     }
+  }
+}
+
+const MAX_JOB_REASON = 200;
+
+function* jobProblems({ jobs }: Findings): Generator<Draft> {
+  for (const { id, queue, hasFailed, task, reason, command } of jobs ?? []) {
+    if (!hasFailed) continue;
+    const why = (reason ?? "").replace(/\s+/g, " ").slice(0, MAX_JOB_REASON).toWellFormed();
+    yield {
+      code: "job-failed",
+      message: `job ${id} of ${queue} has failed: ${why}`,
+      ...advice("For its log and the next step, run", command),
+      ...{ number: task, key: id, reason },
+    };
   }
 }
 

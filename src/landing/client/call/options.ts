@@ -2,6 +2,7 @@
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
 import type { Input } from "../../../platform/fs/inputs.ts";
+import type { JobRow } from "../../reports/jobs.ts";
 import type { Context, Progress, Settings } from "./context.ts";
 
 export interface ProgressEvent {
@@ -63,6 +64,7 @@ export interface Call<Document> extends Context {
     text: string,
     details: Pick<ProgressEvent, "summary" | "isDelayed">,
   ) => void;
+  readonly readJobs?: JobReader | undefined;
   /** Passes a document to the caller. Returns false if the caller did not receive it. */
   report(document: Document, details?: ResultDetails): Promise<boolean>;
 }
@@ -125,3 +127,6 @@ function describeIssue(issue: z.core.$ZodRawIssue): string {
       return "is invalid";
   }
 }
+
+/** Lists the jobs that `agentq run` has had for a branch on this machine. */
+export type JobReader = (context: Context, branch: string) => Promise<JobRow[]>;

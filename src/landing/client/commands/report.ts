@@ -23,6 +23,7 @@ import { openSession } from "../call/session.ts";
 import { ledgerFrom, readerOf } from "../submission/sharing/lookup.ts";
 import { documentOfTask, openTasksIn } from "../../clone/tasks/ledger/document.ts";
 import { bypassedIn } from "./commits/bypassed.ts";
+import { runJobsOf } from "./overview/run-jobs.ts";
 import { addAdvice } from "./stats-advice.ts";
 
 /** The page takes about 1 KB for a ticket. */
@@ -87,6 +88,7 @@ export async function run(
     open: await resultsOfOpen(session, openTasksIn(ledger, reader), signal),
     branchFailure: branchFailure(await recentResults(queue.chains, snapshot, signal), snapshot),
     paused: control.paused,
+    jobs: await runJobsOf(context, queue.names.branchName) ?? [],
   });
   writingTo(path, () => writeFileSync(path, page));
   const document: ReportDocument = {

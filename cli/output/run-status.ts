@@ -1,0 +1,53 @@
+/** `run --status`: a table of the jobs, or all that is known about one. */
+import type { JobReport } from "../../src/run/mod.ts";
+import { stateOf } from "../../src/run/report.ts";
+import { escapeLine } from "./escape.ts";
+import { describeCounts, namerOf } from "./run.ts";
+import { fittedTable, shortAge } from "./table.ts";
+
+const HEADING = ["JOB", "STATE", "AGE", "RUNS", "TASK", "NEW FILES", "LAST WORDS"];
+
+/** The time since the job ended, or else since it began. */
+const ageOf = ({ startedAt, endedAt }: JobReport, now: number): string =>
+  shortAge(endedAt ?? startedAt, now);
+
+export function describeJobs(jobs: readonly JobReport[], now: number, columns: number): string {
+  if (jobs.length === 0) return "There are no jobs.";
+  const nameOf = namerOf(jobs);
+  const rows = jobs.map((job) => [
+    nameOf(job),
+    stateOf(job),
+    ageOf(job, now),
+    ...[job.runs, job.task ?? "-", job.newFiles.length].map(String),
+    (job.blocked ?? job.reason ?? job.lastWords?.split("\n").at(-1) ?? "").replace(/\s+/g, " "),
+  ]);
+  return [
+    ...fittedTable([HEADING, ...rows], columns, { name: 0, title: HEADING.length - 1 }),
+    "",
+    `${describeCounts(jobs)}. Add a job's id to see its files, clone, log and next step.`,
+  ].join("\n");
+}
+
+export function describeOneJob(job: JobReport, now: number): string {
+  const { id, queue, task, runs, newFiles, startedAt, endedAt } = job;
+  const since = (time: number | null): string | null =>
+    time === null ? null : `${shortAge(time, now)} ago`;
+  const fields = {
+    "Reason": job.reason,
+    "Started": since(startedAt),
+    "Ended": since(endedAt),
+    "Runs": String(runs),
+    "Task": task === null ? null : String(task),
+    "New files": newFiles.map(escapeLine).join("\n"),
+    "Last words": job.lastWords,
+    "Clone": job.clone,
+    "Log": job.log,
+    "Next": job.command,
+  };
+  // Further lines are indented, so that an agent's words cannot pass for a field.
+  const lines = Object.entries(fields).flatMap(([name, value]) =>
+    (value ? value.split(/\r?\n/) : [])
+      .map((line, index) => `  ${(index === 0 ? `${name}:` : "").padEnd(12)}${line}`)
+  );
+  return [`${id} in ${queue}: ${stateOf(job)}`, ...lines].map(escapeLine).join("\n");
+}
