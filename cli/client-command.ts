@@ -140,11 +140,22 @@ export const ticketOrTask = (text = ""): number | `t${number}` =>
   isTaskName(text) ? text : ticketNumber(text);
 
 /** A ticket number, a task's name or a commit id as an argument. The client decides about a long number. @throws `usage` */
-export function ticketOrCommit(text = ""): number | string {
+function ticketOrCommit(text = ""): number | string {
   if (isTaskName(text) || /^[0-9a-f]{7,64}$/i.test(text)) return text;
   if (/^\d+$/.test(text)) return ticketNumber(text);
   throw new AgentqError(
     "usage",
     `${JSON.stringify(text)} is not a ticket number, or a commit id of 7 to 64 digits`,
   );
+}
+
+/** What a command's argument or its `--key` names, and its other options. @throws `usage` */
+export function targetOf<T extends object>(
+  text: string | undefined,
+  { key, ...options }: T & { readonly key?: string },
+): [target: number | string | { key: string }, options: T] {
+  if ((text === undefined) === (key === undefined)) {
+    throw new AgentqError("usage", "name either a ticket, a commit or --key");
+  }
+  return [key === undefined ? ticketOrCommit(text) : { key }, options as T];
 }

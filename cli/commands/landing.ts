@@ -7,7 +7,7 @@ import type { CallOptions, Client } from "../../src/landing/client/commands/mod.
 import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
 import { type CommandModule, STOPPED } from "../args/spec.ts";
-import { command, exitOf, ticketOrCommit, ticketOrTask } from "../client-command.ts";
+import { command, exitOf, targetOf, ticketOrTask } from "../client-command.ts";
 import { describeDoctor, describeFlush } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
 
@@ -57,7 +57,7 @@ export const wait: CommandModule = {
 };
 
 export const revert: CommandModule = waiting((client, options, ticket) =>
-  client.revert(ticketOrCommit(ticket), options)
+  client.revert(...targetOf(ticket, options))
 );
 
 export const land: CommandModule = command(async (run) => {

@@ -95,8 +95,16 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
     arguments: [{
       ...TICKET,
       description: "the ticket's number, or the id of a commit on the branch",
+      required: false,
     }],
     flags: [
+      {
+        name: "key",
+        kind: "text",
+        value: "JOB",
+        argvOnly: true,
+        description: "undo the task that was submitted with this key",
+      },
       likeSubmit("message", 'the commit message (default: Revert "SUBJECT")'),
       {
         name: "revive",

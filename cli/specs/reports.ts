@@ -145,9 +145,15 @@ export const REPORT_COMMANDS: readonly CommandSpec[] = [
     arguments: [{
       name: "ticket",
       description: "the ticket's number, or a commit id",
-      required: true,
+      required: false,
     }],
     flags: [{
+      name: "key",
+      kind: "text",
+      value: "JOB",
+      argvOnly: true,
+      description: "show the task that was submitted with this key",
+    }, {
       name: "log",
       kind: "boolean",
       description: "print the whole output of its checks, on the machine that ran them",
