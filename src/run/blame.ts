@@ -63,8 +63,10 @@ export interface Blame {
   size(): number;
 }
 
+/** @param failedEarlier the labels of the jobs whose last start failed in an earlier run */
 export function createBlame(
   { maxAttempts, backoff }: { readonly maxAttempts: number; readonly backoff: Backoff },
+  failedEarlier: readonly string[],
   now: () => number = () => Date.now(),
 ): Blame {
   const streak = new Map<string, Entry>();
@@ -81,9 +83,11 @@ export function createBlame(
   return {
     size: () => streak.size,
     succeeded(job) {
-      const labels = [...streak.keys()];
+      const labels = [...streak.keys(), ...hasSucceeded ? [] : failedEarlier];
       const cleared = [...suspects.get(labelOf(job)) ?? []];
-      if (streak.has(labelOf(job))) cleared.push(...labels.filter((one) => !suspects.has(one)));
+      if (labels.includes(labelOf(job))) {
+        cleared.push(...labels.filter((one) => !suspects.has(one)));
+      }
       for (const label of labels) suspects.set(label, labels);
       for (const label of cleared) suspects.delete(label);
       streak.clear();

@@ -86,10 +86,10 @@ export async function deliver(
     const { base, ticket, briefing, stage, runs } = record.current;
     const clone = record.current.clone!;
     const before = workIn(clone);
-    function noteEdits(): Failure {
+    function noteEnd(hasFailed: boolean): Failure {
       const after = workIn(clone);
       const newFiles = newFilesIn(clone, record.current.newFiles, before, after);
-      record.update({ newFiles });
+      record.update({ newFiles, hasFailed });
       const hasWork = stage === "unfinished" || after?.digest !== before?.digest;
       const kept = after && hasWork ? { clone, base, ticket, briefing, newFiles } : null;
       return { before: before?.digest, after: after?.digest, kept };
@@ -101,7 +101,7 @@ export async function deliver(
       await startAgent(run, record.current, message, prompt, { ...context, attempt });
     } catch (error) {
       if (isAgentqError(error)) throw error;
-      const failure = noteEdits();
+      const failure = noteEnd(!(error instanceof Blocked));
       if (error instanceof Blocked) {
         run.blame.succeeded(record.current);
         // The repair stays open in the clone, but must not keep others from the task.
@@ -115,7 +115,7 @@ export async function deliver(
       clearInterval(timer);
     }
     run.blame.succeeded(record.current);
-    noteEdits();
+    noteEnd(false);
   }
 
   if (!await place.enter()) {

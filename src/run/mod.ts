@@ -29,7 +29,7 @@ import { openRecords } from "./records.ts";
 import { labelOf, type Run } from "./run.ts";
 import type { RunDocument } from "./schema.ts";
 import { clientIn, SILENT, sourceOf } from "./source.ts";
-import { summarize } from "./summary.ts";
+import { recordsOf, summarize } from "./summary.ts";
 
 export type { RunEvent, RunOptions } from "./options.ts";
 export type { JobReport, RunDocument } from "./schema.ts";
@@ -81,12 +81,14 @@ export async function runJobs(
     const deferrals = createDeferrals(backend, queues);
     const clientOptions = { branch, namespace, state };
     const { maxAttempts = 5, backoff = {} } = options.worker ?? {};
+    const records = openRecords(source.directory, backend);
+    const failing = recordsOf({ records, queues }).filter((one) => one.hasFailed && !one.ending);
     const draining = new AbortController();
     const run: Run = {
       ...{ backend, queues, argv, source, cache, deferrals, clientOptions, beganAt: Date.now() },
       options: { ...options, state, agent: how },
-      records: openRecords(source.directory, backend),
-      blame: createBlame({ maxAttempts, backoff }),
+      records,
+      blame: createBlame({ maxAttempts, backoff }, failing.map(labelOf)),
       drain: (why) => draining.abort(why),
       starts: 0,
       use: clientIn(cache, clientOptions),

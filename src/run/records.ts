@@ -35,6 +35,8 @@ const recordSchema = z.object({
   startedAt: z.number(),
   /** How often the agent has started. */
   runs: z.int(),
+  /** Its last start has failed. */
+  hasFailed: z.boolean(),
   /** Why the last delivery has not ended the job. */
   reason: z.nullable(z.string()),
   newFiles: z.array(z.string()),
@@ -168,7 +170,7 @@ export function openRecords(jobs: string, queues: QueueBackend): Records {
         ...{ lease: null, deaths: 0, refunds: 0, manualRetries: 0, retriedAt: null },
         ...{ stage: "idle" as const, ticket: null, base: null, repairs: 0, briefing: "" },
         ...{ startedAt: Date.now(), runs: 0, reason: null, newFiles: [], remark: "" },
-        ...{ wasReminded: false, hasBegun: false, task: null },
+        ...{ hasFailed: false, wasReminded: false, hasBegun: false, task: null },
         ...{ clone: null, isSpoiled: false, earlier: null, ending: null },
         ...inherited(),
       };

@@ -48,7 +48,7 @@ export async function fateElsewhere(
   return fateOfTask(isOwn ? task : null, run.beganAt);
 }
 
-export const recordsOf = ({ records, queues }: Run): JobRecord[] =>
+export const recordsOf = ({ records, queues }: Pick<Run, "records" | "queues">): JobRecord[] =>
   records.list().flatMap((one) =>
     one?.backend === records.backend && queues.includes(one.queue) ? one : []
   );
