@@ -25,7 +25,7 @@ case $AGENTQ_KEY:$text in
   api:*"The job was:"*"Return JSON"*) rm broken; echo json > api.txt ;;
   api:*) echo xml > api.txt; touch broken; agentq submit -m "Add the API" --no-wait; kill -9 $WORKER ;;
   page:*) cat api.txt >> page.txt ;;
-  *) echo done >> "$text.txt" ;;
+  *) echo done >> "\${text%%[[:space:]]*}.txt" ;;
 esac`;
 
 const gitea = await startGitea();

@@ -1,11 +1,11 @@
 /**
- * Plays seeded nights on two hosts that share a job queue, with kills, cancels, retries, reused ids and agents that
- * misbehave. Only the origin, the queue and the printed summaries are used to judge them.
+ * Plays seeded nights on two hosts that share a job queue, with kills, caps, cancels, retries, reused ids, usage limits
+ * and agents that misbehave. Only the origin, the queue and the printed summaries are used to judge them.
  */
 import assert from "node:assert/strict";
 import { join } from "node:path";
 import process from "node:process";
-import { openBackend } from "../../../mod.ts";
+import { openBackend, runStatus } from "../../../mod.ts";
 import { seededRandom } from "../../crash/simulated-files.ts";
 import { git, tempDir } from "../../helpers/git.ts";
 import { size } from "../../helpers/size.ts";
@@ -21,7 +21,9 @@ const HABITS = {
   commitsAndSubmits: "work; save; agentq submit --no-wait",
   pushes:
     "test $round = repair && rm -f broken || { work; touch broken; save; git push -q; true; }",
-  failsOnce: "if once $name; then touch junk; save; git tag v1; exit 1; fi; git tag v1 && work",
+  // A failure right before a usage limit looks like its beginning, so the agent may be told to go on.
+  failsOnce: `case $prompt in *interrupted*) git tag -d v1; git reset -q --hard @{u} ;; esac
+    if once $name; then touch junk; save; git tag v1; exit 1; fi; git tag v1 && work`,
   pauses: "test -e $name.1 || echo done > $name.1; once $name && exit 75; echo done > $name.2",
   leavesAWatcher: `setsid sh -c 'for n in $(seq 40); do touch "$0/junk"; sleep 0.1; done' "$PWD" \
     </dev/null >/dev/null 2>&1 & exit 65`,
@@ -30,15 +32,20 @@ const HABITS = {
   hopeless: "test $round = repair || work; date +%N > broken",
   needsARetry: "test -e $MARKS/retried || exit 65; work",
   isCancelled: "work; agentq queue cancel night $id --running",
+  meetsALimit: `test -e $name.1 || echo done > $name.1
+    once $name && { touch $MARKS/limit; exit 1; }; echo done > $name.2`,
+  asks: `test -e $name.1 || echo done > $name.1
+    case $text in *"Go on"*) echo done > $name.2 ;; *) echo Why > .agentq-blocked ;; esac`,
 };
 type Habit = keyof typeof HABITS;
 const NEVER_LAND = ["leavesAWatcher", "stashesHalf", "hopeless", "isCancelled"];
 
 const AGENT = `PATH=$PATH:/usr/bin
-name=\${text##*Name: }; name=\${name%% *}
+set -- \${text##*Name: }; name=$1
+rm $MARKS/limit 2>/dev/null && exit 1
 work() { echo done >> $name.1; echo done >> $name.2; }
 save() { git add -A; git commit -qm "$name"; }
-case \${text##* } in
+case $2 in
 ${Object.entries(HABITS).map(([habit, script]) => `${habit}) ${script} ;;`).join("\n")}
 esac`;
 
@@ -78,6 +85,7 @@ async function play(seed: number, story: string[]): Promise<void> {
   async function work(host: number, end?: { signal: "SIGKILL" | "SIGTERM"; ms: number }) {
     const waiting = jobsOf(await backend.messages("night"));
     const flags = ["--json", "--concurrency", "2", "--repairs", "1", "--grace", "0"];
+    if (end && random() < 0.3) flags.push("--max-runs", "2");
     const worker = start(hosts[host], world.args(flags));
     if (end) await Promise.race([worker.done, sleep(end.ms)]).then(() => worker.kill(end.signal));
     const { status, stdout, stderr } = await worker.done;
@@ -97,6 +105,11 @@ async function play(seed: number, story: string[]): Promise<void> {
     for (const file of files) assert.equal(world.show(file), "done", file);
     assert.deepEqual(landed.filter(({ habit }) => NEVER_LAND.includes(habit)), []);
     assert.deepEqual(jobsOf(await backend.failed.list("night")).filter(hasLanded), []);
+    for (const { dir: repo, state } of hosts) {
+      for (const { id, outcome } of (await runStatus(backend, "night", { repo, state })).jobs) {
+        if (outcome === "landed") assert.ok(landed.some((job) => job.id === id), id);
+      }
+    }
     const log = git(
       world.origin.dir,
       "log",
@@ -130,7 +143,9 @@ async function play(seed: number, story: string[]): Promise<void> {
       if (letters.length === 0) return;
       const { failedId } = pick(letters);
       await world.follow(`: > ${world.marks}/retried`);
-      await backend.failed.retry("night", [failedId]);
+      await backend.failed.retry("night", [failedId], {
+        note: pick(["Go on", "Go on", undefined]),
+      });
       story.push(`retry ${failedId}`);
     },
   };
@@ -156,6 +171,8 @@ async function play(seed: number, story: string[]): Promise<void> {
     await judge();
     assert.deepEqual(await backend.messages("night"), []);
     assert.deepEqual(jobs.filter((job) => !hasLanded(job) && !known.has(job.id)), []);
+    const letters = await backend.failed.list("night");
+    assert.deepEqual(letters.filter(({ reason }) => reason.startsWith("no attempt is left")), []);
     assert.ok(jobs.some(hasLanded));
   } finally {
     await backend.close();

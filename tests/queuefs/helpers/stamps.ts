@@ -55,6 +55,24 @@ export function stampConformance(backendOf: () => QueueBackend): void {
     await backend.remove("kept");
   });
 
+  test("a retry adds its note to a text, keeps the token, and refuses to damage JSON", async () => {
+    const backend = backendOf();
+    await backend.create("noted");
+    await backend.enqueue("noted", [message, { id: "json", data: bytes("{}") }]);
+    const { token } = (await backend.messages("noted"))[0]!;
+    await startWorker(backend, "noted", () => Promise.reject(new PermanentFailure("no")), quick)
+      .done;
+    const retry = (note: string, ...ids: string[]) => backend.failed.retry("noted", ids, { note });
+    await assert.rejects(retry(" ", "a"), { code: "usage" });
+    await assert.rejects(retry("é", "a", "json"), { code: "payload-invalid" });
+    assert.deepEqual(await backend.messages("noted"), []);
+    await retry("Use é", "a");
+    const [noted] = await backend.messages("noted");
+    assert.deepEqual(stamp(noted!), [token, 1]);
+    assert.equal(new TextDecoder().decode(noted!.data!), "one\n\nNote added at a retry:\nUse é\n");
+    await backend.remove("noted");
+  });
+
   test("a handler can tell a cancel from a message that was taken away", async () => {
     const backend = backendOf();
     await backend.create("told");

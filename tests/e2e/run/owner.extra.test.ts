@@ -1,0 +1,127 @@
+/** What the owner of a night can see and steer: blocked agents, usage limits, the cap, and the morning. */
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import { join } from "node:path";
+import { openBackend, openClient, runStatus } from "../../../mod.ts";
+import { tempDir } from "../../helpers/git.ts";
+import { run, runJson } from "../harness/agent.ts";
+import { makeGate } from "../harness/faults.ts";
+import { scenario } from "../harness/scenario.ts";
+import { night } from "./world.ts";
+
+const TOKEN = `ghp_${"a1B2c3D4e5F6".repeat(3)}`;
+
+scenario("a blocked agent lands nothing, and goes on with its edits and the answer", async () => {
+  const world = await night(`case $id:$round:$text in
+    *"Use 8080"*) case $prompt in *"Which port"* | *own*) ;; *) exit 65 ;; esac
+      test -e half-$id || exit 65; rm -f broken; echo 8080 > port-$id; exit ;;
+    late:job:*) touch broken; exit ;;
+  esac
+  touch half-$id; test $id != own || agentq submit -m own --no-wait
+  echo "Which port?" > .agentq-blocked`);
+  const ids = ["late", "early", "own"];
+  for (const id of ids) await world.enqueue(id);
+  const jobs = await world.run(1);
+  await run(world.ada, ["land"]);
+  assert.deepEqual(world.files(), ["agentq.json", "list"]);
+  assert.equal((await runJson(world.ada, ["status", "--key", "late"])).claimedBy, null);
+  for (const id of ids) {
+    assert.deepEqual([jobs[id].outcome, jobs[id].blocked], ["dead-letter", "Which port?"]);
+    const answered = await world.follow(jobs[id].command.replace("ANSWER", "'Use 8080'"));
+    assert.equal(answered.status, 0, answered.stderr);
+  }
+  await world.run();
+  const made = ids.flatMap((id) => [`half-${id}`, `port-${id}`]);
+  assert.deepEqual(world.files(), ["agentq.json", "list", ...made].sort());
+  assert.deepEqual(world.clones(), []);
+});
+
+scenario("a usage limit costs no job and no edits, and the night goes on", async () => {
+  const world = await night(`if test $id != first; then
+      once edited && echo early > early
+      for n in 1 2 3; do once limit$n && { echo "Limit reached"; exit 1; }; done
+    fi; touch $id`);
+  for (const id of ["first", "a", "b"]) await world.enqueue(id);
+  await world.run(0, "--max-attempts", "2");
+  assert.deepEqual(world.files(), ["a", "agentq.json", "b", "early", "first", "list"]);
+});
+
+scenario(
+  "an agent that never works ends the run, and bad jobs die once another works",
+  async () => {
+    const world = await night(`test $id = good || { echo "Please log in"; exit 1; }; touch good`);
+    for (const id of ["a", "b"]) await world.enqueue(id);
+    const { status, stderr, json } = await world.startRun("--max-attempts", "2").done;
+    assert.deepEqual([status, json.jobs.map((job) => job.outcome)], [1, [
+      "unfinished",
+      "unfinished",
+    ]]);
+    assert.match(stderr, /the run has ended, .*Please log in/);
+    await world.enqueue("good");
+    const { a, b, good } = await world.run(1, "--max-attempts", "2");
+    assert.deepEqual([a, b, good].map((job) => job.outcome), [
+      "dead-letter",
+      "dead-letter",
+      "landed",
+    ]);
+  },
+);
+
+scenario("a retry after a failure begins clean, and can read the failed attempt", async () => {
+  const world = await night(`if once first; then echo idea > draft; exit 1; fi
+    once second && exit 1
+    kept=\${prompt##*its files in }; test ! -e draft && cp "\${kept%%\n*}/draft" copy`);
+  await world.enqueue("a");
+  const { a } = await world.run(1, "--max-attempts", "2");
+  assert.ok(fs.existsSync(join(a.clone, "draft")));
+  await world.follow(a.command);
+  await world.run();
+  assert.deepEqual([world.show("copy"), world.clones()], ["idea", []]);
+});
+
+scenario("the night is shown while it runs and afterwards, and ends at its cap", async () => {
+  const gate = makeGate();
+  const address = `sqlite:${join(tempDir(), "jobs.db")}`;
+  const world = await night(
+    `printf '<b>words\\007 of %s ${TOKEN}\\n' $id; touch new-$id
+    case $id in good) ${gate.shell} ;; bad) exit 65 ;; late) touch broken ;; esac`,
+    { env: { AGENTQ_BACKEND: address } },
+  );
+  const { ada } = world;
+  for (const id of ["good", "bad", "late", "never"]) await world.enqueue(id);
+  const worker = world.startRun("--max-runs", "3");
+  await gate.reached();
+  const live = await runJson(ada, ["run", "night", "--status"]);
+  assert.deepEqual(live.jobs.map((job) => job.stage), ["working", "waiting", "waiting", "waiting"]);
+  gate.open();
+  const { status, stderr } = await worker.done;
+  assert.deepEqual([status, world.runs()], [1, ["good job", "bad job", "late job"]]);
+  assert.match(stderr, /^\[bad\] <b>words\\x07 of bad …$/m);
+
+  const table = (await run(ada, ["run", "night", "--status"])).stdout;
+  assert.match(table, /^good +landed +\w+ +1 +0 +1 +<b>words\\x07 of good …$/m);
+  assert.match(table, /^bad +failed .*\nlate +waiting .* only 3 times\nnever +waiting /m);
+  const backend = await openBackend(address);
+  const settings = { repo: ada.dir, state: ada.state };
+  const [bad] = (await runStatus(backend, "night", { ...settings, id: "bad" })).jobs;
+  assert.deepEqual([bad.newFiles, bad.lastWords], [["new-bad"], "<b>words\x07 of bad …"]);
+
+  const { problems } = await runJson(ada, ["status"]);
+  const shown = await world.follow(problems.find(({ code }) => code === "job-failed").command);
+  assert.ok(shown.stdout.includes(bad.log), shown.stdout + shown.stderr);
+  const out = join(tempDir(), "page.html");
+  const client = await openClient(settings);
+  await client.report({ out });
+  const page = fs.readFileSync(out, "utf8");
+  assert.match(page, /Failed jobs: 1[^]*1 of 3 landed[^]*&#60;b&#62;words\ufffd of bad/);
+  const log = fs.readFileSync(bad.log, "utf8");
+  for (const text of [stderr, table, shown.stdout, page, log]) assert.ok(!text.includes(TOKEN));
+  await backend.failed.prune("night");
+  assert.deepEqual((await client.status()).problems.map(({ code }) => code), ["needs-repair"]);
+  await Promise.all([client.close(), backend.close()]);
+
+  assert.equal((await runJson(ada, ["show", "--key", "good"])).result.outcome, "landed");
+  await runJson(ada, ["revert", "--key", "good"]);
+  assert.deepEqual(world.files(), ["agentq.json", "list"]);
+  assert.match((await run(ada, ["revert", "0", "--key", "good"])).stderr, /either/);
+});
