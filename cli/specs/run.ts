@@ -19,6 +19,7 @@ export const RUN_COMMAND: CommandSpec = {
   details:
     "The agent gets the job's text on standard input, in a new clone of the branch. Its edits\n" +
     "are submitted with the job's id as their key, and a refusal goes back to it for a repair.\n" +
+    "An agent that cannot finish writes why into .agentq-blocked, and then nothing lands.\n" +
     "Exit codes: 0 every job has landed, 1 some have not, 2 error.",
   arguments: [
     argument("queue", "the queue, or a list such as high,low with the most urgent first"),

@@ -45,6 +45,8 @@ test("each flag is an option of its method, with the same default and minimum", 
       ) {
         continue;
       }
+      // These name the target, in place of the argument.
+      if (where === "show --key" || where === "revert --key") continue;
       assert.ok(schema, where);
       const unset = kind === "boolean" ? false : multiple ? [] : undefined;
       assert.deepEqual(schema.parse(undefined), defaults[name] ?? unset, where);

@@ -39,10 +39,12 @@ scenario("a blocked agent lands nothing, and goes on with its edits and the answ
 scenario("a usage limit costs no job and no edits, and the night goes on", async () => {
   const world = await night(`if test $id != first; then
       once edited && echo early > early
-      for n in 1 2 3; do once limit$n && { echo "Limit reached"; exit 1; }; done
+      # Only after a clean attempt at the first job does a second one show the limit.
+      test -e $MARKS/limit1 && once enqueued && agentq queue enqueue night "Do b" --id b
+      for n in 1 2 3 4; do once limit$n && { echo "Limit reached"; exit 1; }; done
     fi; touch $id`);
-  for (const id of ["first", "a", "b"]) await world.enqueue(id);
-  await world.run(0, "--max-attempts", "2");
+  for (const id of ["first", "a"]) await world.enqueue(id);
+  await world.run(0, "--max-attempts", "3", "--backoff", "0.2");
   assert.deepEqual(world.files(), ["a", "agentq.json", "b", "early", "first", "list"]);
 });
 
