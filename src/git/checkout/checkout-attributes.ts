@@ -11,6 +11,7 @@ import {
   repositoryAttributes,
   type WorkTreeSettings,
 } from "../worktree/work-tree-settings.ts";
+import { nodeUtil } from "../../platform/builtins.ts";
 
 /**
  * Returns a test for whether a path is converted the same way under the old and the new tree's .gitattributes. Git does
@@ -33,8 +34,10 @@ export function convertedAlike(
   const before = repositoryAttributes(repository, leafFiles(repository.objects, old));
   const { eol } = settings;
   return (path) =>
-    JSON.stringify(conversionFor(before.of(path), eol)) ===
-      JSON.stringify(conversionFor(attributes.of(path), eol));
+    nodeUtil().isDeepStrictEqual(
+      conversionFor(before.of(path), eol),
+      conversionFor(attributes.of(path), eol),
+    );
 }
 
 /** The files of the checkout that have a `filter=`. */

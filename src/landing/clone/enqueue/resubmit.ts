@@ -11,6 +11,7 @@ import {
   termsOf,
   type TicketFlags,
 } from "../outbox/request.ts";
+import { nodeUtil } from "../../../platform/builtins.ts";
 
 type Asked =
   & Pick<SubmitRequest, "verifyCmd" | "title" | "body" | "drops" | "accepts" | "includes">
@@ -26,7 +27,7 @@ export function differsFromRequest(record: SubmissionRecord, request: SubmitRequ
     (request.includes ?? []).some((oid) => !record.includes?.includes(oid)) ||
     request.deferred?.replace !== undefined &&
       request.deferred.replace !== record.deferred?.replace ||
-    JSON.stringify(flagsOf(record)) !== JSON.stringify(flagsOf(request));
+    !nodeUtil().isDeepStrictEqual(flagsOf(record), flagsOf(request));
 }
 
 /** A warning about the requested options that an existing ticket lacks, if there are any. */

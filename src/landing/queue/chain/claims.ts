@@ -15,6 +15,7 @@ import { claimsRef } from "./names.ts";
 import { createRetry, PATIENCE_MS } from "./push-retry.ts";
 import { pushOnce, type PushRequest } from "./push.ts";
 import { type Queue, readSnapshot, type Snapshot } from "./snapshot.ts";
+import { nodeUtil } from "../../../platform/builtins.ts";
 
 /** With the limits of their texts, this keeps an entry below the size limit of a message. */
 const MAX_CLAIMS = 1000;
@@ -96,7 +97,7 @@ export async function claimsUpdate(
 ): Promise<PushRequest | null> {
   const before = await readClaims(queue, snapshot, signal);
   const claims = (await change(before, snapshot)).slice(-MAX_CLAIMS);
-  if (JSON.stringify(claims) === JSON.stringify(before)) return null;
+  if (nodeUtil().isDeepStrictEqual(claims, before)) return null;
   const old = snapshot.claimsHead ?? null;
   const entry = { kind: "claims", claims };
   const commit = await chainCommit(old ? [old] : [], entry, Date.now() / 1000, queue.format);

@@ -5,7 +5,6 @@
 import type { CommitReader } from "../../../../git/history/history.ts";
 import { listPaths, shellPath } from "../../../../git/paths/path-quote.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
-import { readReflog } from "../../../../git/refs/reflog.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { repositoryMergeOptions } from "../../../../merge/repository-options.ts";
@@ -164,11 +163,4 @@ export function messageOf(objects: CommitReader, step: Step): string {
     // The subject of a removed commit may be the reason why it was removed.
     return kind === "removed" ? "Amend a removed commit\n" : `Amend "${subject}"\n`;
   }).join("\n");
-}
-
-/** Where HEAD was before a conflicted rebuild by 0.4, which moved it at once. Null for any other merge. */
-export function headBeforeRebuild(repository: Repository, merging: Oid): Oid | null {
-  const [last] = readReflog(repository);
-  const isRebuild = repository.head().oid === merging && last?.message.startsWith(REFLOG_PREFIX);
-  return isRebuild ? last!.old : null;
 }
