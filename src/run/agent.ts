@@ -5,6 +5,7 @@ import process from "node:process";
 import { attempt } from "../errors.ts";
 import { environmentWith } from "../git/repository/borrowed-login.ts";
 import { findLocalFiles, secretsOfFiles } from "../landing/checks/checkouts/local-files.ts";
+import { PRIVATE_STORES } from "../landing/checks/installs/shared-stores.ts";
 import { splitBlocks } from "../landing/checks/runs/output.ts";
 import { branchConfigAt } from "../landing/settings/branch-config.ts";
 import { secretSettingsAt } from "../landing/settings/secret-settings.ts";
@@ -61,6 +62,7 @@ export async function startAgent(
   const clone = record.clone!;
   const env = {
     ...environmentWith(source.login),
+    ...PRIVATE_STORES,
     // These would lead the agent's commands to the caller's clone.
     AGENTQ_REPO: undefined,
     AGENTQ_REMOTE: undefined,

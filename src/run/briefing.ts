@@ -26,12 +26,14 @@ export const afterBlock = (words: string): string =>
 export function promptOf(
   { briefing, remark, earlier }: Pick<JobRecord, "briefing" | "remark" | "earlier">,
   text: string,
+  notes = "",
 ): string {
   const job = briefing === "" ? text : `${briefing}\n\nThe job was:\n${text}`;
   if (isJson(job)) return job;
   const lines = [
     ...remark === "" ? [] : remark.split("\n"),
     ...earlier === null ? [] : [`An earlier attempt failed. You may read its files in ${earlier}`],
+    ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
     RULES,
   ].map((line) => `# agentq: ${line}\n`);
   return `${job}${job.endsWith("\n") ? "" : "\n"}\n${lines.join("")}`;

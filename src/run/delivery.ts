@@ -10,11 +10,12 @@ import type { HandlerContext } from "../queuefs/worker/types.ts";
 import { startAgent } from "./agent.ts";
 import type { Failure } from "./blame.ts";
 import { Blocked } from "./blocked.ts";
-import { INTERRUPTED } from "./briefing.ts";
+import { INTERRUPTED, promptOf } from "./briefing.ts";
 import { holdsClaim, RENEWAL_MS, renewClaim } from "./claims.ts";
 import { newestTicket } from "./decide.ts";
 import { firstObstacle, readDependencies, retryDependants } from "./deferral.ts";
-import { newFilesIn, workIn } from "./edits.ts";
+import { provideDependencies } from "./dependencies.ts";
+import { newFilesIn, type Work, workIn } from "./edits.ts";
 import { type Ending, runJob, Stopped } from "./job.ts";
 import { readJob } from "./job-text.ts";
 import { isOwnTask, taskOrNull } from "./ownership.ts";
@@ -78,14 +79,14 @@ export async function deliver(
     return isOwnClaim ? { ...task, claimedBy: null } : task;
   }
 
-  async function runAgent(prompt: string, task: TaskStatusDocument | null): Promise<void> {
+  async function runAgent(text: string, task: TaskStatusDocument | null): Promise<void> {
     // A claim only saves effort, so a failed renewal stops nothing.
     const renew = (branch: string, forMs?: number): Promise<void> =>
       cache.withOrigin((origin) => renewClaim(origin, { namespace, branch, signal }, token, forMs))
         .catch(() => {});
-    const { base, ticket, briefing, stage, runs } = record.current;
+    const { base, ticket, briefing, remark, stage, runs } = record.current;
     const clone = record.current.clone!;
-    const before = workIn(clone);
+    let before: Work | undefined;
     function noteEnd(hasFailed: boolean): Failure {
       const after = workIn(clone);
       const newFiles = newFilesIn(clone, record.current.newFiles, before, after);
@@ -95,9 +96,14 @@ export async function deliver(
       return { before: before?.digest, after: after?.digest, kept };
     }
 
-    record.update({ runs: runs + 1 });
     const timer = task === null ? undefined : setInterval(() => renew(task.branch), RENEWAL_MS);
     try {
+      // A remark, like a briefing, shows that an agent has been in the clone.
+      const job = { ...record.current, briefing: briefing || remark };
+      const notes = await provideDependencies(run, job, task?.branch, signal);
+      before = workIn(clone);
+      record.update({ runs: runs + 1 });
+      const prompt = promptOf(record.current, text, notes);
       await startAgent(run, record.current, message, prompt, { ...context, attempt });
     } catch (error) {
       if (isAgentqError(error)) throw error;

@@ -7,14 +7,7 @@ import { CHANGES_REQUESTED } from "../landing/queue/chain/decision-text.ts";
 import { systemClock } from "../platform/clock.ts";
 import { PauseRequest, PermanentFailure } from "../queuefs/worker/reason.ts";
 import { Blocked } from "./blocked.ts";
-import {
-  afterBlock,
-  afterRefusal,
-  afterStop,
-  afterStrayWork,
-  INTERRUPTED,
-  promptOf,
-} from "./briefing.ts";
+import { afterBlock, afterRefusal, afterStop, afterStrayWork, INTERRUPTED } from "./briefing.ts";
 import { flagsFor, inClone } from "./clones.ts";
 import { decide, type Facts, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
@@ -72,7 +65,7 @@ export interface JobContext {
   assertMayRun(): void;
   /** @throws if the job has been cancelled, or has gone to another worker */
   assertHeld(): Promise<void>;
-  runAgent(prompt: string, task: TaskStatusDocument | null): Promise<void>;
+  runAgent(text: string, task: TaskStatusDocument | null): Promise<void>;
   firstObstacle(): Promise<Obstacle | null>;
   onStep(text: string): void;
   warn(text: string): void;
@@ -113,7 +106,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
 
   async function runAgent(task: TaskStatusDocument | null): Promise<void> {
     try {
-      await context.runAgent(promptOf(record.current, job.text), task);
+      await context.runAgent(job.text, task);
     } catch (error) {
       if (error instanceof PauseRequest) {
         record.update({ stage: "unfinished", remark: record.current.remark || INTERRUPTED });
