@@ -12,7 +12,7 @@ import { writeLeaf } from "../../../../git/checkout/checkout-write.ts";
 import { readSparseIndex } from "../../../../git/index/index-file.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
-import { noteUnignored } from "../../../../git/worktree/path-list.ts";
+import { noteUnignored } from "../../../../git/worktree/unignored.ts";
 import { fileComparison, unstagedChanges } from "../../../../git/worktree/status.ts";
 import { openWorkTree, parentOf, withFolders } from "../../../../git/worktree/work-tree.ts";
 import { pathText } from "../../../../merge/state.ts";
