@@ -19,12 +19,22 @@ export const RUN_COMMAND: CommandSpec = {
   details:
     "The agent gets the job's text on standard input, in a new clone of the branch. Its edits\n" +
     "are submitted with the job's id as their key, and a refusal goes back to it for a repair.\n" +
+    "An agent that cannot finish writes why into .agentq-blocked, and then nothing lands.\n" +
     "Exit codes: 0 every job has landed, 1 some have not, 2 error.",
   arguments: [
     argument("queue", "the queue, or a list such as high,low with the most urgent first"),
-    argument("agent", "the program and its arguments", { variadic: true }),
+    argument("agent", "the program and its arguments, or with --status a job's id", {
+      variadic: true,
+      required: false,
+    }),
   ],
   flags: [
+    {
+      name: "status",
+      kind: "boolean",
+      argvOnly: true,
+      description: "run nothing, and show each job of the queue, or the one that you name",
+    },
     {
       name: "repairs",
       kind: "integer",
@@ -33,11 +43,21 @@ export const RUN_COMMAND: CommandSpec = {
       default: "2",
       description: "give a refused job back to the agent at most N times",
     },
+    {
+      name: "max-runs",
+      kind: "integer",
+      value: "N",
+      min: 1,
+      description: "end the run after N starts of the agent, repairs included",
+    },
     ...WORK_FLAGS.map((flag) => ({ ...flag, ...CHANGED[flag.name] })),
     ...SUBMIT_FLAGS.filter(({ name }) => name.startsWith("verify-")),
     ...LANDER_FLAGS,
   ],
   program: true,
-  examples: ["agentq run night --concurrency 4 --until-empty -- claude -p"],
+  examples: [
+    "agentq run night --concurrency 4 --until-empty -- claude -p",
+    "agentq run night --status",
+  ],
   load: () => import("../commands/run.ts"),
 };

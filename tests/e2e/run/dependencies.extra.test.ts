@@ -25,7 +25,7 @@ scenario("each agent and the caller's hook find whole packages, which do not lan
 
 scenario("a job can repair a broken install, and is told of it", async () => {
   const world = await night(
-    `case $text in *"could not be installed"*"no such package"*) echo 1 >list ;; esac`,
+    `case $prompt in *"could not be installed"*"no such package"*) echo 1 >list ;; esac`,
     withSetup("grep -q 1 list || { echo no such package; touch debris; exit 1; }"),
   );
   await world.enqueue("a");
