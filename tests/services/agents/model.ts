@@ -5,7 +5,7 @@ import process from "node:process";
 import { json } from "node:stream/consumers";
 
 export interface Step {
-  /** One of agentq's MCP tools, or else `shell`. */
+  /** One of agentq's MCP tools, `shell`, or `write`, which Codex lacks. */
   readonly tool: string;
   readonly input: object;
 }

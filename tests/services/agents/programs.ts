@@ -18,7 +18,7 @@ const anthropic: Dialect = {
         .content,
     ),
   reply(step, id, { model }) {
-    const name = step?.tool === "shell" ? "Bash" : `mcp__agentq__${step?.tool}`;
+    const name = { shell: "Bash", write: "Write" }[step?.tool] ?? `mcp__agentq__${step?.tool}`;
     const [content_block, delta] = step
       ? [{ type: "tool_use", id, name, input: {} }, {
         type: "input_json_delta",
@@ -74,7 +74,8 @@ const google: Dialect = {
     return output ?? error;
   },
   reply(step, id) {
-    const name = step?.tool === "shell" ? "run_shell_command" : `mcp_agentq_${step?.tool}`;
+    const name = { shell: "run_shell_command", write: "write_file" }[step?.tool] ??
+      `mcp_agentq_${step?.tool}`;
     const part = step ? { functionCall: { id, name, args: step.input } } : { text: "Done." };
     return [{ candidates: [{ content: { role: "model", parts: [part] }, finishReason: "STOP" }] }];
   },

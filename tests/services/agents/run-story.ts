@@ -21,10 +21,11 @@ const [night] = String(guide).match(/(?<=```sh\n)[^`]*/);
 /** Each run of the program is a conversation of its own, which ends with an empty step. */
 async function* script(prompt) {
   const run = (command) => ({ tool: "shell", input: { command } });
+  const create = (file_path, content) => ({ tool: "write", input: { file_path, content } });
   assert.match(prompt, /Add one/);
-  yield run("echo 'int one(void) { return 1; }' | tee one.c");
+  yield create("one.c", "int one(void) { return 1; }\n");
   assert.match(yield undefined, /Add two/);
-  yield run("echo 'int two(void) { return typo; }' | tee two.c");
+  yield create("two.c", "int two(void) { return typo; }\n");
   assert.match(yield undefined, /typo.* undeclared[^]*The job was:\\nAdd two/);
   yield run("sed -i s/typo/2/ two.c");
 }
