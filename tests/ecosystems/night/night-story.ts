@@ -51,7 +51,7 @@ await shell(`git remote add origin ${origin}; git fetch -q
 const base = git(origin, "rev-parse", "main");
 const landed = () => git(origin, "diff", "--name-only", base, "main").split("\n");
 
-await shell(`echo 'Add one' >tasks.txt; ${create}; ${enqueue}
+await shell(`echo 'Add one' >~/tasks.txt; ${create}; ${enqueue}
   agentq queue enqueue night --id server 'Add a server'`);
 assert.match((await shell(night, 1)).stdout, /Which port\?/);
 assert.deepEqual(landed(), ["one.c"]);

@@ -47,7 +47,7 @@ commit(clone, "Start", {
 git(home, "clone", "-q", "--bare", clone, origin);
 const commands = `git remote add origin ${origin}; git fetch -q
   agentq init; agentq submit -m "Set up agentq"
-  printf 'Add one\\nAdd two\\n' > tasks.txt
+  printf 'Add one\\nAdd two\\n' > ~/tasks.txt
   ${night.replace("--concurrency 4", "--concurrency 1")}`;
 const options = { cwd: clone, env: { ...process.env, ...env }, stdio: "inherit" };
 assert.deepEqual(await once(spawn("sh", ["-ec", commands], options), "exit"), [0, null]);
