@@ -35,25 +35,28 @@ scenario("wait and show follow this clone's ticket to its branch, and cancel ask
   assert.deepEqual(error.details.branches, ["main", "feat/next"]);
 });
 
-scenario("submit asks for --branch once about HEAD's upstream, and always if that has a queue", async () => {
-  const { origin, ada, ben } = setUp();
-  git(ada.dir, "checkout", "-q", "feat/next");
-  agentCommit(ada, { first: "a\n" });
-  await runJson(ada, ["submit"], 64);
-  await runJson(ada, ["submit", "--branch", "main"]);
-  const first = agentCommit(ada, { a: "a\n" });
-  await runJson(ada, ["submit"]);
-  assert.equal(tipOf(origin), first);
-  agentCommit(ben, { b: "b\n" });
-  await runJson(ben, ["submit", "--no-wait", ...NEXT]);
-  agentCommit(ada, { a: "more\n" });
-  assert.match(
-    (await runJson(ada, ["submit"], 64)).error.hint,
-    /--branch feat\/next or --branch main/,
-  );
-  assert.match((await submitAway(ada, origin)).warnings[0], /HEAD tracks feat\/next/);
-  await runJson(ada, ["submit", "--branch", "main"]);
-});
+scenario(
+  "submit asks for --branch once about HEAD's upstream, and always if that has a queue",
+  async () => {
+    const { origin, ada, ben } = setUp();
+    git(ada.dir, "checkout", "-q", "feat/next");
+    agentCommit(ada, { first: "a\n" });
+    await runJson(ada, ["submit"], 64);
+    await runJson(ada, ["submit", "--branch", "main"]);
+    const first = agentCommit(ada, { a: "a\n" });
+    await runJson(ada, ["submit"]);
+    assert.equal(tipOf(origin), first);
+    agentCommit(ben, { b: "b\n" });
+    await runJson(ben, ["submit", "--no-wait", ...NEXT]);
+    agentCommit(ada, { a: "more\n" });
+    assert.match(
+      (await runJson(ada, ["submit"], 64)).error.hint,
+      /--branch feat\/next or --branch main/,
+    );
+    assert.match((await submitAway(ada, origin)).warnings[0], /HEAD tracks feat\/next/);
+    await runJson(ada, ["submit", "--branch", "main"]);
+  },
+);
 
 scenario("a repeated submit gets a new ticket, and lands once the branch has moved", async () => {
   const origin = makeOrigin({ files: { "agentq.json": '{"verify":["test -e repair"]}' } });
