@@ -26,14 +26,23 @@ async function follow(agent) {
   };
 }
 
-overOne("https", "--urgent says how to exclude weave", async (make) => {
-  const agent = makeAgent(make());
-  agentCommit(agent, files);
-  assert.match((await runJson(agent, ["submit", "--urgent"], 2)).error.hint, /add "requires"/);
-  assert.equal((await runJson(agent, ["status"])).unacked, 0);
-  const { paused, warnings } = await runJson(agent, ["pause", "--allow-urgent"]);
-  assert.equal(paused.allowUrgent, true);
-  assert.match(warnings[0], /takes no urgent tickets/);
+overOne("https", "without settings, only a pause puts an urgent ticket first", async (make) => {
+  const origin = make();
+  async function queue(name, ...flags) {
+    const agent = makeAgent(origin);
+    agentCommit(agent, { [name]: "text" });
+    const { warnings = [] } = await runJson(agent, ["submit", "--no-wait", ...flags], 3);
+    return { agent, warnings };
+  }
+  const { agent } = await queue("ordinary");
+  assert.match((await queue("first", "--urgent")).warnings[0], /waits for those ahead/);
+  assert.equal((await runJson(agent, ["pause", "--allow-urgent"])).warnings, undefined);
+  assert.deepEqual((await queue("second", "--urgent")).warnings, []);
+  await runJson(agent, ["wait", "2"]);
+  const stages = async () => (await runJson(agent, ["status"])).tickets.map(({ stage }) => stage);
+  assert.deepEqual(await stages(), ["waiting", "landed", "landed"]);
+  await runJson(agent, ["resume"]);
+  assert.equal((await runJson(agent, ["wait", "0"])).outcome, "landed");
 });
 
 scenario("--pr refuses the flags that name another commit or need no host", async () => {

@@ -4,9 +4,8 @@ import { systemClock } from "../../../platform/clock.ts";
 import { pauseQueue } from "../../queue/lease/operator.ts";
 import type { ControlDocument } from "../../reports/documents/schemas.ts";
 import { participantId } from "../../clone/enqueue/participant.ts";
-import { toAgentqError } from "../call/context.ts";
 import { type Call, flag, text } from "../call/options.ts";
-import { openSession, warnInto, warnOfWeave } from "../call/session.ts";
+import { openSession, warnOfWeave } from "../call/session.ts";
 import { nameOfUser } from "../../clone/working-copy/identity.ts";
 
 export const OPTIONS = z.object({ reason: z.optional(text), allowUrgent: flag });
@@ -26,12 +25,6 @@ export async function run(
   });
   const branch = queue.names.branchName;
   const warnings = await warnOfWeave(context, session);
-  if (allowUrgent) {
-    const { whyNotUrgent } = await import("../submission/admit/urgent.ts");
-    // The pause is in force, so a failure here is only a warning too.
-    const problem = await whyNotUrgent(context, session).catch(toAgentqError);
-    if (problem) warnInto(context, warnings)(`${problem.message}. ${problem.hint}`);
-  }
   const document: ControlDocument = {
     schema: "agentq.control/1",
     branch,
