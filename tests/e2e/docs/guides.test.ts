@@ -223,10 +223,10 @@ projectStory(
   ],
   async ({ ada, origin, next, restOf }) => {
     ada.install("claude", 'cat > /dev/null; echo done > "$AGENTQ_KEY.txt"');
-    write(ada.dir, "tasks.txt", "Add login\n");
     const night = next();
+    const [, tasks] = /--lines <(\S+)/.exec(night);
     const run = night.split("\n").at(-1);
-    await ada(night);
+    await ada(`echo 'Add login' > ${tasks}\n${night}`);
     await ada(`${next()}\n${run}`);
     assert.equal(
       git(origin, "log", "--reverse", "--format=%s", "main"),
