@@ -31,7 +31,7 @@ overOne("https", "without settings, only a pause puts an urgent ticket first", a
   async function queue(name, ...flags) {
     const agent = makeAgent(origin);
     agentCommit(agent, { [name]: "text" });
-    const { warnings = [] } = await runJson(agent, ["submit", "--no-wait", ...flags], 3);
+    const { warnings = [] } = await runJson(agent, ["submit", "--no-wait", ...flags]);
     return { agent, warnings };
   }
   const { agent } = await queue("ordinary");
