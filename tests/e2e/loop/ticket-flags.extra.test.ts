@@ -40,7 +40,7 @@ overOne("https", "without settings, only a pause puts an urgent ticket first", a
   assert.deepEqual((await queue("second", "--urgent")).warnings, []);
   await runJson(agent, ["wait", "2"]);
   const stages = async () => (await runJson(agent, ["status"])).tickets.map(({ stage }) => stage);
-  assert.deepEqual(await stages(), ["waiting", "landed", "landed"]);
+  assert.deepEqual(await stages(), ["blocked", "landed", "landed"]);
   await runJson(agent, ["resume"]);
   assert.equal((await runJson(agent, ["wait", "0"])).outcome, "landed");
 });
