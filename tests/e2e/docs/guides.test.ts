@@ -39,7 +39,6 @@ function story(name: string, sections: string[], body): void {
 }
 
 const WITHOUT_SETTINGS = [false];
-const WITH_SETTINGS = [true];
 const EITHER_WAY = [false, true];
 
 function projectStory(name: string, settings: boolean[], sections: string[], body): void {
@@ -155,7 +154,7 @@ projectStory(
 
 projectStory(
   "an owner undoes a bad landing, while the pause holds another task",
-  WITH_SETTINGS,
+  EITHER_WAY,
   ["operating.md: Pause, and undo a bad landing"],
   async ({ ada, ben, lines, next }) => {
     await ada("echo good > good.txt; agentq submit -m Good");
