@@ -4,6 +4,7 @@
  */
 import fs from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
+import { loadIgnoredPaths, loadStateDirectory } from "../../src/landing/client/commands/hook.ts";
 import type { Activity } from "./tool-calls.ts";
 import { type Worktree, worktreeAround } from "./worktree.ts";
 
@@ -49,7 +50,7 @@ export async function follow(session: string, { files, folders }: Activity): Pro
   }
   const lines = [...added].filter((top) => !known.has(top)).map((top) => `${top}\n`);
   if (lines.length === 0) return;
-  const { keepOutOfCommits } = await import("../../src/landing/setup/init/state-directory.ts");
+  const { keepOutOfCommits } = await loadStateDirectory();
   const directory = dirname(record);
   keepOutOfCommits(dirname(directory));
   fs.mkdirSync(directory, { recursive: true, mode: 0o700 });
@@ -68,7 +69,7 @@ export function unfollow(session: string, workTree: string): void {
 /** Agents keep notes and settings in ignored files of the main checkout, whose other edits are its owner's. */
 async function couldLand(top: string, file: string): Promise<boolean> {
   const { openRepository } = await import("../../src/git/repository/repository.ts");
-  const { ignoredPaths } = await import("../../src/landing/checks/checkouts/ignored-paths.ts");
+  const { ignoredPaths } = await loadIgnoredPaths();
   const { withoutLinks } = await import("../../src/platform/fs/directory.ts");
   const path = relative(top, withoutLinks(file));
   if (/^\.(\.|git)\//.test(path)) return false;

@@ -9,3 +9,11 @@ export const loadPrograms = (): Promise<typeof import("../../setup/init/agent-ho
 
 export const loadInstaller = (): Promise<typeof import("../../setup/init/agent-hook/install.ts")> =>
   import("../../setup/init/agent-hook/install.ts");
+
+export const loadStateDirectory = (): Promise<
+  typeof import("../../setup/init/state-directory.ts")
+> => import("../../setup/init/state-directory.ts");
+
+export const loadIgnoredPaths = (): Promise<
+  typeof import("../../checks/checkouts/ignored-paths.ts")
+> => import("../../checks/checkouts/ignored-paths.ts");
