@@ -56,7 +56,7 @@ export const RUN_COMMAND: CommandSpec = {
   ],
   program: true,
   examples: [
-    "agentq run night --concurrency 4 --until-empty -- claude -p",
+    'agentq run night --concurrency 4 --until-empty -- claude -p --permission-mode acceptEdits --allowedTools "Bash(make test *)"',
     "agentq run night --status",
   ],
   load: () => import("../commands/run.ts"),
