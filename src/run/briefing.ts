@@ -1,15 +1,18 @@
 /** What an agent reads on its standard input. */
-import type { AgentqError } from "../errors.ts";
-import { describeMeanwhile, REASONS } from "../landing/client/commands/presentation.ts";
+import {
+  describeMeanwhile,
+  REASONS,
+  splitReport,
+} from "../landing/client/commands/presentation.ts";
 import type { ResultDocument, TaskDocument } from "../landing/client/commands/schemas.ts";
 import { isJson } from "../queuefs/note.ts";
 import { BLOCKED_FILE } from "./blocked.ts";
 import type { JobRecord } from "./records.ts";
 
-const RULES =
-  `All files in this directory will land, so delete scratch files. Do not push. If you cannot finish, write why, or your question, into the file ${BLOCKED_FILE} here. Then nothing lands.`;
-
-const CLOSING = "When you exit, the files in this directory are submitted again.";
+const RULES: readonly string[] = [
+  "When you exit, all files in this directory are submitted for you, so delete scratch files. You need not commit or run agentq, even if the project's instructions say so. Do not push.",
+  `If you cannot finish, write why, or your question, into the file ${BLOCKED_FILE} here. Then nothing lands.`,
+];
 
 /** The reports of these refusals only name steps that are not the agent's. */
 const UNINFORMATIVE: readonly string[] = [REASONS.merge, REASONS.cancelled, REASONS.approval];
@@ -34,7 +37,7 @@ export function promptOf(
     ...remark === "" ? [] : remark.split("\n"),
     ...earlier === null ? [] : [`An earlier attempt failed. You may read its files in ${earlier}`],
     ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
-    RULES,
+    ...RULES,
   ].map((line) => `# agentq: ${line}\n`);
   return `${job}${job.endsWith("\n") ? "" : "\n"}\n${lines.join("")}`;
 }
@@ -54,20 +57,26 @@ export function afterRefusal(
       ? `The change for this job has not landed: ${result?.reason ?? "it was withdrawn"}.`
       : `The change for this job has not landed, because it was sent back.\n${request}`,
     ...describeMeanwhile(result?.changedMeanwhile),
-    ...result && !UNINFORMATIVE.includes(result.reason) ? [result.report.trimEnd()] : [],
+    ...result && !UNINFORMATIVE.includes(result.reason) ? [splitReport(result).body] : [],
     ...lines.length > 0 ? ["Resolve these conflicts with the branch:", ...lines] : [],
-    `This directory has the change. Repair it. ${CLOSING}`,
+    "This directory has the change. Repair it.",
   ].join("\n");
 }
 
-export function afterStop({ message, hint }: Pick<AgentqError, "message" | "hint">): string {
-  return `The change for this job could not be submitted: ${message}\n${hint}\nRepair it. ${CLOSING}`;
+/** Why `submit` has stopped. It has no error's hint, because those are for somebody who runs agentq. */
+export interface Stop {
+  readonly message: string;
+  readonly detail?: string | undefined;
 }
+
+export const afterStop = ({ message, detail }: Stop): string =>
+  [`The change for this job could not be submitted: ${message}`, detail, "Repair it."]
+    .filter(Boolean).join("\n");
 
 export const afterStrayWork = (places: readonly string[]): string =>
   afterStop({
     message: `only the files in this directory land, but there is also work in ${
       places.join(", ")
     }`,
-    hint: "Bring what the job needs into this directory. Then remove each of those.",
+    detail: "Bring what the job needs into this directory. Then remove each of those.",
   });

@@ -2,12 +2,19 @@
 import { spell } from "../advice/spell.ts";
 import { type AgentqError, type ErrorCode, isAgentqError } from "../errors.ts";
 import type { Client } from "../landing/client/commands/mod.ts";
-import type { TaskStatusDocument } from "../landing/client/commands/presentation.ts";
+import { splitReport, type TaskStatusDocument } from "../landing/client/commands/presentation.ts";
 import { CHANGES_REQUESTED } from "../landing/queue/chain/decision-text.ts";
 import { systemClock } from "../platform/clock.ts";
 import { PauseRequest, PermanentFailure } from "../queuefs/worker/reason.ts";
 import { Blocked } from "./blocked.ts";
-import { afterBlock, afterRefusal, afterStop, afterStrayWork, INTERRUPTED } from "./briefing.ts";
+import {
+  afterBlock,
+  afterRefusal,
+  afterStop,
+  afterStrayWork,
+  INTERRUPTED,
+  type Stop,
+} from "./briefing.ts";
 import { flagsFor, inClone } from "./clones.ts";
 import { decide, type Facts, newestTicket, repairsUsed } from "./decide.ts";
 import type { Obstacle } from "./deferral.ts";
@@ -39,6 +46,12 @@ const OF_THE_TASK: readonly ErrorCode[] = [
   "task-cancelled",
   "key-conflict",
 ];
+
+/** Whether `scrub` answers the stop and changes no file. It would restore deleted ones, which the job may have meant. */
+function isScrubbable({ code, details }: AgentqError): boolean {
+  if (code !== "secret-found" || details?.command === undefined) return false;
+  return (details.findings as { deleted?: number }[]).every(({ deleted }) => !deleted);
+}
 
 /** `cancel` stops a waiting ticket first, and records its reason up to this much later. */
 const REASON_LAG_MS = 2000;
@@ -194,7 +207,8 @@ export async function runJob(context: JobContext): Promise<Ending> {
     }
     if (task === null && !isEdited && head() === base) throw changedNothing();
     await context.assertHeld();
-    let stop: Pick<AgentqError, "message" | "hint">;
+    let stop: Stop;
+    let needsScrub = false;
     try {
       const result = await onAllowedBranch(
         clone,
@@ -204,7 +218,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
       if (result.ticket !== null && newestTicket(await readTask()) !== before) {
         return record.update({ stage: "idle" });
       }
-      stop = { message: result.reason, hint: result.report };
+      stop = { message: result.reason, detail: splitReport(result).body };
     } catch (error) {
       if (!isAgentqError(error, ...FOR_THE_AGENT)) {
         if (!isAgentqError(error) || isFault(error)) throw error;
@@ -221,10 +235,13 @@ export async function runJob(context: JobContext): Promise<Ending> {
       const { hook, output } = error.details ?? {};
       const isOfTitle = hook === "commit-msg" && task === null;
       if (isOfTitle) record.update({ isTitleRefused: true });
-      const hint = [output, isOfTitle ? COMMIT_YOURSELF : error.hint].filter(Boolean).join("\n");
-      stop = { message: error.message, hint };
+      const detail = [output, isOfTitle && COMMIT_YOURSELF].filter(Boolean).join("\n");
+      stop = { message: error.message, detail };
+      needsScrub = isScrubbable(error);
     }
     if (repairsUsed(facts) >= facts.maxRepairs) throw new Stopped(stop.message, command);
+    // No edit takes a finding out of a commit. If this cannot either, the next submit stops again.
+    if (needsScrub) await use((client) => client.scrub()).catch(() => {});
     const repairs = repairsUsed(facts) + 1;
     record.update({ stage: "unfinished", ticket, repairs, briefing: afterStop(stop) });
   }

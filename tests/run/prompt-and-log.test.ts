@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { withNote } from "../../src/queuefs/note.ts";
 import { takeBlockedText } from "../../src/run/blocked.ts";
-import { afterBlock, promptOf } from "../../src/run/briefing.ts";
+import { afterBlock, afterRefusal, promptOf } from "../../src/run/briefing.ts";
 import { digestOf } from "../../src/run/job-text.ts";
 import { lastWordsIn, logPathOf, openLog, pruneLogs } from "../../src/run/logs.ts";
 import { tempDir, write } from "../helpers/git.ts";
@@ -19,6 +19,16 @@ test("a prompt begins with the job, which a shell can still run, and JSON stays 
   assert.match(input, /^echo job\n[^]*Which\?[^]*\/kept[^]*\.agentq-blocked/);
   assert.equal(execFileSync("sh", { input, encoding: "utf8" }), "job\n");
   for (const json of ['{"file": "a"}', "42\n"]) assert.equal(promptOf(record, json), json);
+});
+
+test("a prompt says that the files are submitted, and a repair's names no command", () => {
+  const command = "agentq reopen 4";
+  const report = `To repair it, run: ${command}\nnot ok 1`;
+  const result = { reason: "verify command failed", report, command };
+  const briefing = afterRefusal({ conflicts: [] }, result, null);
+  const prompt = promptOf({ briefing, remark: "", earlier: null }, "Job");
+  assert.match(prompt, /not ok 1[^]*When you exit, .* submitted .* need not commit or run agentq/);
+  assert.doesNotMatch(prompt, /reopen/);
 });
 
 test("a note leaves a job without a token the same job", () => {

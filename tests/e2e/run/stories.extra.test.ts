@@ -63,7 +63,7 @@ scenario(
 scenario("a finding goes back to the agent, and is never accepted", async () => {
   const key = `ghp_${"a1B2c3D4e5F6".repeat(3)}`;
   const world = await night(`case $id:$round in
-    fixed:repair) case $text in *"agentq scrub"*) agentq scrub; echo clean > fixed ;; esac ;;
+    fixed:repair) case $text in *"agentq "*) ;; *"would publish"*) echo clean > fixed ;; esac ;;
     *) echo "token = ${key}" > $id ;;
   esac`);
   await world.enqueue("fixed");
