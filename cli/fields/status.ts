@@ -23,7 +23,7 @@ export const STATUS: Descriptions = {
   problems:
     "What keeps work from landing until somebody acts, whatever `--limit` is. All has landed or been given up if this is empty and `complete` is true.",
   "problems.code":
-    "The kind of problem. `needs-` is followed by the `needs` of an open task. `undelivered`, `ticket-lost`, `outbox-unreadable` and `job-failed` concern only this machine. `task-ended` and `task-elsewhere` are for a task of this worktree that somebody has cancelled or reverted, or that has stopped on another branch.",
+    "The kind of problem. `needs-` is followed by the `needs` of an open task. `undelivered`, `ticket-lost`, `outbox-unreadable`, `job-failed` and `job-waiting` concern only this machine. `task-ended` and `task-elsewhere` are for a task of this worktree that somebody has cancelled or reverted, or that has stopped on another branch.",
   "problems.message": "What is wrong, in words that may change.",
   "problems.command": "The next command. Run it in a clone.",
   "problems.hint": "The advice that the text prints below the message.",

@@ -1,6 +1,8 @@
 /** `run --status`: a table of the jobs, or all that is known about one. */
+import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
 import { stateOf } from "../../src/run/report.ts";
+import { shortReason } from "../commands/queue/common.ts";
 import { escapeLine } from "./escape.ts";
 import { describeCounts, namerOf } from "./run.ts";
 import { fittedTable, shortAge } from "./table.ts";
@@ -19,11 +21,15 @@ export function describeJobs(jobs: readonly JobReport[], now: number, columns: n
     stateOf(job),
     ageOf(job, now),
     ...[job.runs, job.task ?? "-", job.newFiles.length].map(String),
-    (job.blocked ?? job.reason ?? job.lastWords?.split("\n").at(-1) ?? "").replace(/\s+/g, " "),
+    (job.blocked ?? job.lastWords?.split("\n").at(-1) ?? "").replace(/\s+/g, " "),
   ]);
+  const explained = jobs.filter(({ reason, blocked }) => reason !== null && blocked === null);
+  const reasons = [...groupBy(explained, ({ reason }) => reason!)]
+    .map(([reason, some]) => escapeLine(`${some.map(nameOf).join(", ")}: ${shortReason(reason)}`));
   return [
     ...fittedTable([HEADING, ...rows], columns, { name: 0, title: HEADING.length - 1 }),
     "",
+    ...reasons,
     `${describeCounts(jobs)}. Add a job's id to see its files, clone, log and next step.`,
   ].join("\n");
 }

@@ -6,6 +6,9 @@
  * attempts then do not count, with two exceptions:
  * - A job that has failed before another succeeded is a suspect, and no witness against the program.
  * - A program at its limit does no work, so a repeated failure with new edits is the job's.
+ *
+ * An agent goes on with the edits of a failed start if the program is at fault, or if a later start of a job that is no
+ * suspect has failed without changing a file. That holds for the retry of a dead letter too.
  */
 import { type Backoff, backoffMs } from "../queuefs/backoff.ts";
 import type { JobName, JobRecord } from "./records.ts";
@@ -15,6 +18,8 @@ import { labelOf } from "./run.ts";
 const LAST_STEP = 4;
 /** A streak lasts at most so many of those delays. Six hours outlast the five-hour window of a subscription. */
 const PATIENCE = 20;
+
+export const patienceMs = (backoff: Backoff): number => PATIENCE * backoffMs(LAST_STEP, backoff, 1);
 
 /** The fields of a record with which an agent can go on in the clone of a failed start. */
 export type KeptStart = Pick<JobRecord, "base" | "ticket" | "briefing" | "newFiles"> & {
@@ -33,6 +38,8 @@ export interface Failure {
 export interface Acquittal {
   readonly delayMs: number;
   readonly pausesWorker: boolean;
+  /** When waiting for the program stops being worth it. Null if the agent has never succeeded. */
+  readonly until: number | null;
 }
 
 export interface Refund {
@@ -47,6 +54,10 @@ interface Entry {
   readonly job: JobName;
   readonly failures: number;
   readonly work: string | undefined;
+  /** The job's first failure in the streak, or one without new work. */
+  readonly isExcusable: boolean;
+  /** The start has changed no file. */
+  readonly isIdle: boolean;
   attempts: number;
   kept: KeptStart | null;
 }
@@ -55,9 +66,15 @@ export interface Blame {
   succeeded(job: JobName): void;
   /** Returns null if the failure uses an attempt. */
   failed(job: JobName, failure: Failure): Acquittal | null;
+  /** The job has failed by its own fault, so it does not go on with earlier edits. */
+  convict(label: string): void;
   /** Offers the refunds that are due. Each is offered again until `pay` returns true. */
   settle(pay: (refund: Refund) => boolean): void;
-  /** Whether waiting for the program would no longer help this job. */
+  /** Returns how many starts have changed no file through the program's fault. Each is returned once. */
+  takeIdleStarts(): number;
+  /** Whether the job's agent is to go on with the edits of a failed start. */
+  keepsEdits(label: string): boolean;
+  /** Whether the job has had all its tries with an agent that has never succeeded. */
   isHopeless(label: string): boolean;
   /** How many jobs the streak has. */
   size(): number;
@@ -74,13 +91,19 @@ export function createBlame(
   const suspects = new Map<string, readonly string[]>();
   let hasSucceeded = false;
   let beganAt = 0;
-  /** A start has failed without any new work. Until then, edits may be those of a failure, and are not resumed. */
-  let hasStalled = false;
+  let idleStarts = 0;
 
   const isProgramAtFault = (): boolean =>
     maxAttempts > 1 && [...streak.keys()].filter((label) => !suspects.has(label)).length > 1;
 
+  function keepsEdits(label: string): boolean {
+    const entry = streak.get(label);
+    if (!entry?.kept) return false;
+    return isProgramAtFault() ? entry.isExcusable : entry.isIdle && !suspects.has(label);
+  }
+
   return {
+    keepsEdits,
     size: () => streak.size,
     succeeded(job) {
       const labels = [...streak.keys(), ...hasSucceeded ? [] : failedEarlier];
@@ -92,22 +115,23 @@ export function createBlame(
       for (const label of cleared) suspects.delete(label);
       streak.clear();
       hasSucceeded = true;
-      hasStalled = false;
+      idleStarts = 0;
     },
     failed(job, { before, after, kept }) {
       if (streak.size === 0) beganAt = now();
       const found = streak.get(labelOf(job));
       const last = found?.job.name === job.name ? found : undefined;
-      const isStalled = after !== undefined && (after === before || after === last?.work);
-      const isExcusable = isStalled || last === undefined;
+      const isIdle = after !== undefined && after === before;
+      const isExcusable = isIdle || last === undefined ||
+        after !== undefined && after === last.work;
       const failures = (last?.failures ?? 0) + 1;
       const entry: Entry = {
         job: { queue: job.queue, id: job.id, name: job.name },
-        ...{ failures, work: after, attempts: last?.attempts ?? 0 },
+        ...{ failures, isExcusable, isIdle, work: after, attempts: last?.attempts ?? 0 },
         kept: kept ?? last?.kept ?? null,
       };
       streak.set(labelOf(job), entry);
-      hasStalled ||= isStalled;
+      if (isIdle) idleStarts++;
       if (!isExcusable) return null;
       if (!isProgramAtFault()) {
         entry.attempts++;
@@ -117,23 +141,27 @@ export function createBlame(
         delayMs: Math.max(1, backoffMs(Math.min(failures, LAST_STEP), backoff)),
         // At the start of a run, the first jobs may just be bad ones, which must not hold up the others.
         pausesWorker: hasSucceeded || failures > maxAttempts,
+        until: hasSucceeded ? beganAt + patienceMs(backoff) : null,
       };
     },
+    convict(label) {
+      const entry = streak.get(label);
+      if (entry !== undefined) entry.kept = null;
+    },
     settle(pay) {
-      if (!isProgramAtFault()) return;
-      for (const entry of streak.values()) {
-        const { job, attempts } = entry;
-        const kept = hasStalled ? entry.kept : null;
-        if (attempts === 0 && kept === null || !pay({ job, attempts, kept })) continue;
-        entry.attempts = 0;
+      for (const [label, entry] of streak) {
+        const attempts = isProgramAtFault() ? entry.attempts : 0;
+        const kept = keepsEdits(label) ? entry.kept : null;
+        if (attempts === 0 && kept === null || !pay({ job: entry.job, attempts, kept })) continue;
+        entry.attempts -= attempts;
         if (kept !== null) entry.kept = null;
       }
     },
-    isHopeless(label) {
-      const entry = streak.get(label);
-      if (entry === undefined) return false;
-      if (!hasSucceeded) return entry.failures >= maxAttempts;
-      return now() - beganAt >= PATIENCE * backoffMs(LAST_STEP, backoff, 1);
+    takeIdleStarts() {
+      const count = isProgramAtFault() ? idleStarts : 0;
+      idleStarts -= count;
+      return count;
     },
+    isHopeless: (label) => !hasSucceeded && (streak.get(label)?.failures ?? 0) >= maxAttempts,
   };
 }

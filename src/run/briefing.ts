@@ -7,6 +7,7 @@ import {
 import type { ResultDocument, TaskDocument } from "../landing/client/commands/schemas.ts";
 import { isJson } from "../queuefs/note.ts";
 import { BLOCKED_FILE } from "./blocked.ts";
+import { PATCH_FILE } from "./earlier-edits.ts";
 import type { JobRecord } from "./records.ts";
 
 const RULES: readonly string[] = [
@@ -16,6 +17,9 @@ const RULES: readonly string[] = [
 
 /** The reports of these refusals only name steps that are not the agent's. */
 const UNINFORMATIVE: readonly string[] = [REASONS.merge, REASONS.cancelled, REASONS.approval];
+
+const EARLIER_EDITS =
+  `An earlier attempt ended early. Its edits are not applied, but you can reuse them from the file ${PATCH_FILE} here, which does not land.`;
 
 export const INTERRUPTED = "An earlier run was interrupted. Its edits are in this directory.";
 
@@ -27,7 +31,7 @@ export const afterBlock = (words: string): string =>
  * comments to a shell and easy to drop. JSON gets none.
  */
 export function promptOf(
-  { briefing, remark, earlier }: Pick<JobRecord, "briefing" | "remark" | "earlier">,
+  { briefing, remark, hasPatch }: Pick<JobRecord, "briefing" | "remark"> & { hasPatch: boolean },
   text: string,
   notes = "",
 ): string {
@@ -35,7 +39,7 @@ export function promptOf(
   if (isJson(job)) return job;
   const lines = [
     ...remark === "" ? [] : remark.split("\n"),
-    ...earlier === null ? [] : [`An earlier attempt failed. You may read its files in ${earlier}`],
+    ...hasPatch ? [EARLIER_EDITS] : [],
     ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
     ...RULES,
   ].map((line) => `# agentq: ${line}\n`);

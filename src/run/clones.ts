@@ -17,6 +17,7 @@ import { randomBytes } from "../platform/hash.ts";
 import { BLOCKED_FILE } from "./blocked.ts";
 import type { Cache } from "./cache.ts";
 import { claimantOf } from "./claims.ts";
+import { PATCH_FILE } from "./earlier-edits.ts";
 import { writeHooks } from "./hooks.ts";
 import { clientIn, configText, type Source } from "./source.ts";
 
@@ -109,7 +110,7 @@ export function protectClone(
     .filter(({ path }) => !fs.existsSync(join(directory, path)));
   const excludes = [
     caller && readIfPresent(join(caller.commonDir, "info", "exclude")) || "",
-    `\n${BLOCKED_FILE}\n`,
+    `\n${BLOCKED_FILE}\n/${PATCH_FILE}\n`,
     ...local.map(({ path }) => `\n/${path.replace(/[\\*?[ ]/g, "\\$&")}\n`),
   ];
   writingTo(gitDir, () => {

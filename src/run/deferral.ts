@@ -5,7 +5,7 @@ import type { QueueBackend, UnackedMessage } from "../queuefs/contract.ts";
 import { Deferral, PermanentFailure } from "../queuefs/worker/reason.ts";
 import { type Dependencies, dependenciesOf } from "./after-lines.ts";
 import { hasLanded, isQueued, type Task } from "./decide.ts";
-import type { JobRecord } from "./records.ts";
+import { isMessageOf, type JobRecord } from "./records.ts";
 import { labelOf, type Run } from "./run.ts";
 
 const MAX_ID = 200;
@@ -119,12 +119,22 @@ export async function readDependencies(
   return await read();
 }
 
+/** Describes a job that is not queued and has no task. */
+async function whyAbsent({ backend, queues, records }: Run, key: string): Promise<string> {
+  const letters = await Promise.all(queues.map((queue) => backend.failed.list(queue)));
+  const letter = letters.flat().findLast(({ id }) => id === key);
+  if (letter === undefined) return "which has neither a task nor a waiting job";
+  const isBlocked = records.list()
+    .some((record) => record?.ending?.fate.blocked && isMessageOf(record)(letter));
+  return `which ${isBlocked ? "is blocked" : "has failed"}. A retry of ${key} brings this job back`;
+}
+
 /**
  * Returns the first of the jobs `keys` whose task has yet to land, or null.
  * @throws {PermanentFailure} if one cannot land
  */
 export async function firstObstacle(
-  { deferrals }: Run,
+  run: Run,
   id: string,
   keys: readonly string[],
   taskOf: TaskOf,
@@ -136,10 +146,10 @@ export async function firstObstacle(
     }
     if (key === id) throw failure("which is the job itself");
     // A job submits before it leaves the queue, so in this order one of the two is seen.
-    const hasJob = (await deferrals.messages()).some((one) => one.id === key);
+    const hasJob = (await run.deferrals.messages()).some((one) => one.id === key);
     const task = await taskOf(key);
     if (task !== null && hasLanded(task)) continue;
-    if (task === null && !hasJob) throw failure("which has neither a task nor a waiting job");
+    if (task === null && !hasJob) throw failure(await whyAbsent(run, key));
     if (task?.needs === "person") throw failure("whose task needs a person");
     if (task?.needs === null && !isQueued(task)) throw failure("whose task can no longer land");
     return {

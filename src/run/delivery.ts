@@ -1,8 +1,9 @@
 /** Prepares one delivery of a job, and gives job.ts what its steps need. */
+import fs from "node:fs";
+import { join } from "node:path";
 import { spell } from "../advice/spell.ts";
-import { AgentqError, isAgentqError } from "../errors.ts";
+import { isAgentqError } from "../errors.ts";
 import type { TaskStatusDocument } from "../landing/client/commands/presentation.ts";
-import { counted } from "../platform/format.ts";
 import type { Job } from "../queuefs/contract.ts";
 import { withoutNotes } from "../queuefs/note.ts";
 import { isPermanent, PauseRequest, PermanentFailure } from "../queuefs/worker/reason.ts";
@@ -15,6 +16,7 @@ import { holdsClaim, RENEWAL_MS, renewClaim } from "./claims.ts";
 import { newestTicket } from "./decide.ts";
 import { firstObstacle, readDependencies, retryDependants } from "./deferral.ts";
 import { provideDependencies } from "./dependencies.ts";
+import { PATCH_FILE } from "./earlier-edits.ts";
 import { newFilesIn, type Work, workIn } from "./edits.ts";
 import { type Ending, runJob, Stopped } from "./job.ts";
 import { readJob } from "./job-text.ts";
@@ -30,20 +32,20 @@ const MAX_DEATHS = 10;
 export class AgentFailure extends Error {
   readonly isLast: boolean;
   readonly failure: Failure;
+  /** Lets others repair the job's task, while the repair stays open in the clone. */
+  readonly releaseClaim: () => Promise<void>;
 
-  constructor(cause: unknown, isLast: boolean, failure: Failure) {
+  constructor(
+    cause: unknown,
+    isLast: boolean,
+    failure: Failure,
+    releaseClaim: () => Promise<void>,
+  ) {
     super("the agent has failed", { cause });
     this.isLast = isLast;
     this.failure = failure;
+    this.releaseClaim = releaseClaim;
   }
-}
-
-/** @throws `interrupted`, which gives the message back, if the run has used all its starts */
-function grantStart(run: Run): void {
-  const { maxRuns = Infinity } = run.options;
-  const why = `the agent may start only ${counted(maxRuns, "time")}`;
-  if (run.starts >= maxRuns) throw new AgentqError("interrupted", why);
-  if (++run.starts === maxRuns) run.drain(why);
 }
 
 /** @throws {AgentFailure}, {PermanentFailure}, {PauseRequest}, and any fault */
@@ -59,6 +61,7 @@ export async function deliver(
   const { record } = place;
   const { id, token, deaths, refunds } = record.current;
   const attempt = context.attempt - deaths - refunds;
+  const label = labelOf(record.current);
   const use = clientIn(cache, { ...run.clientOptions, signal });
   const warn = (text: string): void => options.onProgress?.({ kind: "warn", id, text });
 
@@ -84,16 +87,27 @@ export async function deliver(
     const renew = (branch: string, forMs?: number): Promise<void> =>
       cache.withOrigin((origin) => renewClaim(origin, { namespace, branch, signal }, token, forMs))
         .catch(() => {});
-    const { base, ticket, briefing, remark, stage, runs } = record.current;
+    const releaseClaim = async (): Promise<void> => {
+      if (task !== null) await renew(task.branch, 0);
+    };
+    const { base, ticket, briefing, remark, stage, runs, earlier } = record.current;
     const clone = record.current.clone!;
+    const patch = join(clone, PATCH_FILE);
+    const hasPatch = earlier !== null && fs.existsSync(patch);
     let before: Work | undefined;
     function noteEnd(hasFailed: boolean): Failure {
       const after = workIn(clone);
       const newFiles = newFilesIn(clone, record.current.newFiles, before, after);
-      record.update({ newFiles, hasFailed });
       const hasWork = stage === "unfinished" || after?.digest !== before?.digest;
+      const isLatest = stage !== "unfinished" && (hasWork || !hasFailed);
+      record.update({ newFiles, hasFailed, ...isLatest && { startTree: before?.tree } });
       const kept = after && hasWork ? { clone, base, ticket, briefing, newFiles } : null;
       return { before: before?.digest, after: after?.digest, kept };
+    }
+
+    function noteSuccess(): void {
+      run.blame.succeeded(record.current);
+      run.starts.succeeded(label);
     }
 
     const timer = task === null ? undefined : setInterval(() => renew(task.branch), RENEWAL_MS);
@@ -103,24 +117,33 @@ export async function deliver(
       const notes = await provideDependencies(run, job, task?.branch, signal);
       before = workIn(clone);
       record.update({ runs: runs + 1 });
-      const prompt = promptOf(record.current, text, notes);
+      const prompt = promptOf({ ...record.current, hasPatch }, text, notes);
       await startAgent(run, record.current, message, prompt, { ...context, attempt });
     } catch (error) {
-      if (isAgentqError(error)) throw error;
-      const failure = noteEnd(!(error instanceof Blocked));
-      if (error instanceof Blocked) {
-        run.blame.succeeded(record.current);
-        // The repair stays open in the clone, but must not keep others from the task.
-        if (task !== null) await renew(task.branch, 0);
+      const isBlocked = error instanceof Blocked;
+      // The end of the run is not the job's fault, so it keeps its edits.
+      const isStopped = context.stopping!.aborted && !isPermanent(error) ||
+        signal.aborted && stage === "unfinished" && !isBlocked;
+      if (isAgentqError(error) && !isStopped) throw error;
+      const failure = noteEnd(!isBlocked && !isStopped);
+      if (isBlocked) {
+        noteSuccess();
+        await releaseClaim();
+        throw error;
       }
-      if (error instanceof PauseRequest || error instanceof Blocked) throw error;
-      // The end of the run must not cost the edits that earlier starts have kept.
-      if (signal.aborted && stage === "unfinished") throw new PauseRequest("the run was stopped");
-      throw new AgentFailure(error, isPermanent(error) || attempt >= maxAttempts, failure);
+      if (error instanceof PauseRequest) {
+        if (before !== undefined && failure.after === failure.before) run.starts.giveBack(1);
+        throw error;
+      }
+      if (isStopped && failure.kept !== null) throw new PauseRequest("the run was stopped");
+      if (isAgentqError(error)) throw error;
+      const isLast = isPermanent(error) || attempt >= maxAttempts;
+      throw new AgentFailure(error, isLast, failure, releaseClaim);
     } finally {
       clearInterval(timer);
     }
-    run.blame.succeeded(record.current);
+    noteSuccess();
+    if (hasPatch) fs.rmSync(patch, { force: true, recursive: true });
     noteEnd(false);
   }
 
@@ -146,17 +169,18 @@ export async function deliver(
     maxRepairs: options.repairs ?? 2,
     firstObstacle: () => firstObstacle(run, id, after.keys, taskOf),
     onStep(text) {
-      run.deferrals.forget(labelOf(record.current));
+      run.deferrals.forget(label);
       options.onProgress?.({ kind: "step", id, text });
     },
-    assertMayRun() {
+    async assertMayRun() {
       signal.throwIfAborted();
       if (context.attempt - refunds > maxAttempts + MAX_DEATHS) {
         throw new PermanentFailure(
           `given up after ${context.attempt - 1} attempts: its worker died`,
         );
       }
-      grantStart(run);
+      await run.starts.grant(label);
+      signal.throwIfAborted();
     },
     async assertHeld() {
       await context.renew?.();

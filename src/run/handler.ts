@@ -24,7 +24,7 @@ import { digestOf } from "./job-text.ts";
 import { pruneLogs } from "./logs.ts";
 import { progressInSlots, takeOverSlot } from "./old-slots.ts";
 import { endingOf } from "./records.ts";
-import { deferAcquitted, payRefunds } from "./refunds.ts";
+import { deferAcquitted, isOverdue, payRefunds } from "./refunds.ts";
 import { labelOf, type Run } from "./run.ts";
 import { fate, fateOfTask } from "./summary.ts";
 import { withdraw } from "./withdrawal.ts";
@@ -93,7 +93,10 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       return await complete(place, { task: withdrawn, leftOut });
     }
     // A dead letter's repair must not keep others from the task. Blocked work, and work that `submit` stopped, goes on after a retry.
-    if (stage !== "idle" && stage !== "finished" && blocked === null) {
+    if (error instanceof AgentFailure && run.blame.keepsEdits(labelOf(record.current))) {
+      // `payRefunds` lets the retry go on with them.
+      await error.releaseClaim();
+    } else if (stage !== "idle" && stage !== "finished" && blocked === null) {
       if (ticket !== null && clone !== null) {
         await use((client) => client.reopen(undefined, { abort: true })).catch(() => {});
       }
@@ -129,8 +132,9 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       const acquittal = mayBePrograms
         ? run.blame.failed(place.record.current, error.failure)
         : null;
+      if (isAgents && !mayBePrograms) run.blame.convict(labelOf(place.record.current));
       const isLast = isAgents
-        ? error.isLast && acquittal === null
+        ? acquittal === null ? error.isLast : isOverdue(run, acquittal)
         : isPermanent(error) || isAgentqError(error, "payload-invalid");
       // A cancel may have ended the task first.
       if (isLast) await context.renew?.();
@@ -138,8 +142,10 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       signal.throwIfAborted();
       if (isLast) return await giveUp(place, error);
       if (isAgents && error.failure.kept === null) await place.discardClone();
-      reason = failureReason(isAgents ? error.cause : error);
-      throw isAgents && acquittal ? await deferAcquitted(run, acquittal, error.cause) : error;
+      const cause = isAgents ? error.cause : error;
+      const deferral = acquittal && await deferAcquitted(run, acquittal, cause);
+      reason = failureReason(deferral ?? cause);
+      throw deferral ?? error;
     } finally {
       quietly(() => place.record.update({ lease: null, reason }));
       place.leave();
@@ -174,11 +180,12 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       const isForTheWorker = thrown instanceof AgentFailure || isPermanent(error) ||
         error instanceof Deferral || error instanceof PauseRequest ||
         isAgentqError(error, "command-not-started", "current-directory-gone") ||
-        isAgentqError(error, "interrupted") && run.starts === options.maxRuns;
+        isAgentqError(error, "interrupted") && run.starts.isSpent();
       if (isPermanent(error)) faults.clear();
       else context.stopping!.throwIfAborted();
       throw isForTheWorker || context.signal.aborted ? error : await afterFault(label, error);
     } finally {
+      run.starts.close(label);
       running--;
     }
   };

@@ -18,7 +18,7 @@ import { commandHandler } from "../queuefs/command-handler.ts";
 import type { QueueBackend } from "../queuefs/contract.ts";
 import { checkQueueList } from "../queuefs/names.ts";
 import { startWorker, type Worker } from "../queuefs/worker.ts";
-import { createBlame } from "./blame.ts";
+import { createBlame, patienceMs } from "./blame.ts";
 import { openCache } from "./cache.ts";
 import { cleanUp, closeVanished } from "./cleanup.ts";
 import { createDeferrals } from "./deferral.ts";
@@ -29,6 +29,7 @@ import { openRecords } from "./records.ts";
 import { labelOf, type Run } from "./run.ts";
 import type { RunDocument } from "./schema.ts";
 import { clientIn, SILENT, sourceOf } from "./source.ts";
+import { createStarts } from "./starts.ts";
 import { recordsOf, summarize } from "./summary.ts";
 
 export type { RunEvent, RunOptions } from "./options.ts";
@@ -84,13 +85,14 @@ export async function runJobs(
     const records = openRecords(source.directory, backend);
     const failing = recordsOf({ records, queues }).filter((one) => one.hasFailed && !one.ending);
     const draining = new AbortController();
+    const drain = (why: string): void => draining.abort(why);
     const run: Run = {
       ...{ backend, queues, argv, source, cache, deferrals, clientOptions, beganAt: Date.now() },
       options: { ...options, state, agent: how },
       records,
       blame: createBlame({ maxAttempts, backoff }, failing.map(labelOf)),
-      drain: (why) => draining.abort(why),
-      starts: 0,
+      drain,
+      starts: createStarts({ maxRuns: options.maxRuns, patienceMs: patienceMs(backoff) }, drain),
       use: clientIn(cache, clientOptions),
       seen: new Map((await deferrals.messages()).map(({ queue, id, token }) => [
         labelOf({ queue, id }),

@@ -6,20 +6,32 @@ import { isAgentqError } from "../errors.ts";
 import type { Context } from "../landing/client/call/context.ts";
 import type { JobRow } from "../landing/reports/jobs.ts";
 import { groupBy } from "../platform/group-by.ts";
-import type { DeadLetter } from "../queuefs/contract.ts";
+import type { QueueBackend } from "../queuefs/contract.ts";
 import { openBackend } from "../queuefs/open.ts";
 import { MARK } from "./processes.ts";
 import { isMessageOf, isUnanswered, type JobRecord } from "./records.ts";
-import { type KnownJob, reportOf, stateOf } from "./report.ts";
+import { reportOf, stateOf } from "./report.ts";
 import { directoryOf, sourceOf } from "./source.ts";
 import { knownJobs } from "./status.ts";
 import { fate } from "./summary.ts";
 
-/** Returns the dead letters of these records' queues in one backend, or null if it cannot be read. */
-async function lettersOf(
+type Entry = Parameters<ReturnType<typeof isMessageOf>>[0];
+type Lister = (backend: QueueBackend, queue: string) => Promise<readonly Entry[]>;
+
+const deadLetters: Lister = (backend, queue) => backend.failed.list(queue);
+const messages: Lister = async (backend, queue) =>
+  (await backend.messages(queue)).map((one) => ({ ...one, queue }));
+
+/** The job is to be tried again, after a failure of its agent. */
+const isHeldUp = ({ ending, lease, hasFailed, reason }: JobRecord): boolean =>
+  ending === null && lease === null && hasFailed && reason !== null;
+
+/** Lists these records' queues in one backend. Null if it cannot be read. */
+async function entriesOf(
   context: Context,
   records: readonly JobRecord[],
-): Promise<DeadLetter[] | null> {
+  list: Lister,
+): Promise<Entry[] | null> {
   const { namespace, signal, stateDirectory } = context;
   const repository = context.repositoryOrNull();
   const ifMissing = (error: unknown): [] | null =>
@@ -30,9 +42,9 @@ async function lettersOf(
     try {
       const queues = new Set(records.map(({ queue }) => queue));
       const lists = await Promise.all(
-        [...queues].map((queue) => backend.failed.list(queue).catch(ifMissing)),
+        [...queues].map((queue) => list(backend, queue).catch(ifMissing)),
       );
-      return lists.includes(null) ? null : lists.flatMap((list) => list!);
+      return lists.includes(null) ? null : lists.flatMap((entries) => entries!);
     } finally {
       await backend.close();
     }
@@ -41,15 +53,18 @@ async function lettersOf(
   }
 }
 
-/** Only the backend knows of a retry or a prune. If it cannot be read, the record stands. */
-async function stillFailed(context: Context, jobs: readonly KnownJob[]): Promise<Set<JobRecord>> {
-  const failed: JobRecord[] = [];
-  const open = jobs.map(({ record }) => record).filter(isUnanswered);
-  for (const [, records] of groupBy(open, ({ address }) => address)) {
-    const letters = await lettersOf(context, records);
-    failed.push(...records.filter((record) => letters?.some(isMessageOf(record)) ?? true));
+/** Only the backend knows of a retry, a prune or a cancel. If it cannot be read, the record stands. */
+async function stillListed(
+  context: Context,
+  all: readonly JobRecord[],
+  list: Lister,
+): Promise<Set<JobRecord>> {
+  const listed: JobRecord[] = [];
+  for (const [, records] of groupBy(all, ({ address }) => address)) {
+    const entries = await entriesOf(context, records, list);
+    listed.push(...records.filter((record) => entries?.some(isMessageOf(record)) ?? true));
   }
-  return new Set(failed);
+  return new Set(listed);
 }
 
 function commandOf({ queue, id, address }: JobRecord, { stateDirectory }: Context): string {
@@ -64,7 +79,9 @@ export async function jobRows(context: Context, branch: string): Promise<JobRow[
   if (process.env[MARK]) return [];
   const source = sourceOf(context);
   const jobs = knownJobs([directoryOf(source, null), directoryOf(source, branch)]);
-  const failed = await stillFailed(context, jobs);
+  const records = jobs.map(({ record }) => record);
+  const failed = await stillListed(context, records.filter(isUnanswered), deadLetters);
+  const heldUp = await stillListed(context, records.filter(isHeldUp), messages);
   return jobs.toReversed().map((job) => {
     const { record } = job;
     const { ending, lease, reason, startedAt } = record;
@@ -78,6 +95,7 @@ export async function jobRows(context: Context, branch: string): Promise<JobRow[
     const hasFailed = failed.has(record);
     const isAnswered = report.outcome === "dead-letter" && !hasFailed;
     const state = isAnswered ? "retried or pruned" : stateOf(report);
-    return { ...report, state, hasFailed, startedAt, command: commandOf(record, context) };
+    const command = commandOf(record, context);
+    return { ...report, state, hasFailed, isHeldUp: heldUp.has(record), startedAt, command };
   });
 }

@@ -51,6 +51,8 @@ const recordSchema = z.object({
   ticket: z.nullable(z.int()),
   /** HEAD when the agent started on the job's text. */
   base: z.nullable(z.string()),
+  /** The tree from which the latest edits began. */
+  startTree: z.optional(z.string()),
   repairs: z.int(),
   /** The task's newest ticket when a person retried the job. Repairs count from there. */
   retriedAt: z.nullable(z.int()),
@@ -75,7 +77,7 @@ const recordSchema = z.object({
   ending: z.nullable(z.object({
     fate: fateSchema,
     at: z.number(),
-    /** The agent has failed in every attempt. */
+    /** The agent has failed in every attempt, and a retry starts over. */
     isExhausted: z.boolean(),
     isReported: z.boolean(),
     /** Its dead letter has been retried or pruned. */

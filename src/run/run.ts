@@ -7,6 +7,7 @@ import type { Deferrals } from "./deferral.ts";
 import type { RunOptions } from "./options.ts";
 import type { Records } from "./records.ts";
 import type { Source, UseClient } from "./source.ts";
+import type { Starts } from "./starts.ts";
 
 export interface Run {
   readonly backend: QueueBackend;
@@ -25,8 +26,7 @@ export interface Run {
   readonly clientOptions: ClientOptions;
   /** Calls a client without a work tree. It goes on working after the run is stopped. */
   readonly use: UseClient;
-  /** How many starts of the agent have been granted. */
-  starts: number;
+  readonly starts: Starts;
   /** The jobs that were waiting at the start, or have been delivered since, by `labelOf`. */
   readonly seen: Map<string, SeenJob>;
 }

@@ -13,6 +13,7 @@ import { markShortLived } from "../landing/checks/checkouts/shared-pool.ts";
 import { systemClock } from "../platform/clock.ts";
 import { writingTo } from "../platform/fs/durable.ts";
 import { folderOf, makeClone, newClonePath, removeClone } from "./clones.ts";
+import { writeEarlierEdits } from "./earlier-edits.ts";
 import { endProcesses } from "./processes.ts";
 import type { HeldRecord } from "./records.ts";
 import type { Run } from "./run.ts";
@@ -116,6 +117,9 @@ export function openWorkplace(
         removeClone(clone);
         throw error;
       }
+      const { earlier, startTree } = record.current;
+      // The failed agent may have damaged its clone, and the job can do without.
+      if (earlier && startTree) await writeEarlierEdits(earlier, startTree, clone).catch(() => {});
     },
   };
 }

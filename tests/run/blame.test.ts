@@ -1,7 +1,7 @@
 /** Whose fault a failure of the agent is. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createBlame } from "../../src/run/blame.ts";
+import { createBlame, patienceMs } from "../../src/run/blame.ts";
 
 const HOUR = 3600_000;
 
@@ -11,6 +11,7 @@ function night(maxAttempts = 5, failedEarlier = []) {
   const job = (id) => ({ queue: "q", id, name: id });
   return {
     clock,
+    blame,
     succeed: (id) => blame.succeeded(job(id)),
     /** Returns what becomes of the job. Without `edits`, the agent has changed nothing. */
     fail(id, edits?) {
@@ -40,12 +41,32 @@ test("a second job that fails gives the first its attempts and edits back, once"
   assert.deepEqual([refunds(), refunds()], [[["a", 2, "half"]], []]);
 });
 
-test("edits are not resumed while every failure has made some", () => {
+test("jobs that fail together keep their edits, but not after a failure with new ones", () => {
   const { fail, refunds } = night();
-  assert.deepEqual([fail("a", "junk"), fail("b", "more")], ["counted", "deferred"]);
-  assert.deepEqual(refunds(), [["a", 1, undefined]]);
-  assert.equal(fail("a", "other junk"), "counted");
+  assert.deepEqual([fail("a", "half"), fail("b", "more")], ["counted", "deferred"]);
+  assert.deepEqual(refunds(), [["a", 1, "half"], ["b", 0, "more"]]);
+  assert.deepEqual([fail("a", "junk"), refunds()], ["counted", []]);
   assert.equal(fail("b", "more"), "deferred");
+});
+
+test("a lone job gets its edits back once a start does nothing, unless it is to blame", () => {
+  const { succeed, fail, refunds, blame } = night();
+  assert.deepEqual([fail("a", "half"), refunds()], ["counted", []]);
+  assert.deepEqual([fail("a"), refunds()], ["counted", [["a", 0, "half"]]]);
+  fail("a", "more");
+  blame.convict("q a");
+  assert.deepEqual([fail("a"), refunds()], ["counted", []]);
+  succeed("good");
+  assert.deepEqual([fail("a", "junk"), fail("a"), refunds()], ["counted", "counted", []]);
+});
+
+test("a start is free if the program is at fault and no file has changed", () => {
+  const { fail, blame } = night();
+  const freed = [["a", "half"], ["a"], ["b"], ["c", "half"]].map(([id, edits]) => {
+    fail(id, edits);
+    return blame.takeIdleStarts();
+  });
+  assert.deepEqual(freed, [0, 0, 2, 0]);
 });
 
 test("jobs that fail before and after a success are to blame", () => {
@@ -77,10 +98,11 @@ test("waiting ends after six hours, or after the usual attempts if the agent has
   const limited = night(2);
   limited.succeed("good");
   for (const id of "ababab") limited.fail(id);
-  limited.clock.now = 5.9 * HOUR;
+  limited.clock.now = HOUR;
+  const job = { queue: "q", id: "a", name: "a" };
+  assert.equal(limited.blame.failed(job, { before: "", after: "", kept: null }).until, 6 * HOUR);
   assert.equal(limited.isHopeless("a"), false);
-  limited.clock.now = 6 * HOUR;
-  assert.deepEqual([..."abc"].map(limited.isHopeless), [true, true, false]);
+  assert.deepEqual([1000, 100].map((baseMs) => patienceMs({ baseMs })), [160_000, 16_000]);
 
   const broken = night(2);
   assert.deepEqual([..."aba"].map((id) => broken.fail(id)), ["counted", "deferred", "deferred"]);

@@ -14,9 +14,9 @@ import { tempDir, write } from "../helpers/git.ts";
 const MIB = 1024 * 1024;
 
 test("a prompt begins with the job, which a shell can still run, and JSON stays as it is", () => {
-  const record = { briefing: "", remark: afterBlock("Which?\necho no"), earlier: "/kept" };
+  const record = { briefing: "", remark: afterBlock("Which?\necho no"), hasPatch: true };
   const input = promptOf(record, "echo job");
-  assert.match(input, /^echo job\n[^]*Which\?[^]*\/kept[^]*\.agentq-blocked/);
+  assert.match(input, /^echo job\n[^]*Which\?[^]*\.agentq-earlier\.patch[^]*\.agentq-blocked/);
   assert.equal(execFileSync("sh", { input, encoding: "utf8" }), "job\n");
   for (const json of ['{"file": "a"}', "42\n"]) assert.equal(promptOf(record, json), json);
 });
@@ -26,7 +26,7 @@ test("a prompt says that the files are submitted, and a repair's names no comman
   const report = `To repair it, run: ${command}\nnot ok 1`;
   const result = { reason: "verify command failed", report, command };
   const briefing = afterRefusal({ conflicts: [] }, result, null);
-  const prompt = promptOf({ briefing, remark: "", earlier: null }, "Job");
+  const prompt = promptOf({ briefing, remark: "", hasPatch: false }, "Job");
   assert.match(prompt, /not ok 1[^]*When you exit, .* submitted .* need not commit or run agentq/);
   assert.doesNotMatch(prompt, /reopen/);
 });

@@ -9,6 +9,8 @@ export interface JobRow {
   readonly state: string;
   /** It is a dead letter that nobody has retried or pruned. */
   readonly hasFailed: boolean;
+  /** It waits for another try, because its agent has failed, as at a usage limit. */
+  readonly isHeldUp: boolean;
   readonly task: number | null;
   readonly startedAt: number;
   readonly runs: number;

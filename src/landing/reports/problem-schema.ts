@@ -21,6 +21,7 @@ export const PROBLEM_CODES = [
   "task-ended",
   "task-elsewhere",
   "job-failed",
+  "job-waiting",
   ...NEEDS.map((need) => `needs-${need}` as const),
 ] as const;
 

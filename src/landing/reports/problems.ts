@@ -224,15 +224,15 @@ function* ownTaskProblems({ tasks = [], branch }: QueueStatus): Generator<Draft>
   }
 }
 
-const MAX_JOB_REASON = 200;
+const MAX_JOB_REASON = 300;
 
 function* jobProblems({ jobs }: Findings): Generator<Draft> {
-  for (const { id, queue, hasFailed, task, reason, command } of jobs ?? []) {
-    if (!hasFailed) continue;
+  for (const { id, queue, hasFailed, isHeldUp, task, reason, command } of jobs ?? []) {
+    if (!hasFailed && !isHeldUp) continue;
     const why = (reason ?? "").replace(/\s+/g, " ").slice(0, MAX_JOB_REASON).toWellFormed();
     yield {
-      code: "job-failed",
-      message: `job ${id} of ${queue} has failed: ${why}`,
+      code: hasFailed ? "job-failed" : "job-waiting",
+      message: `job ${id} of ${queue} ${hasFailed ? "has failed" : "waits"}: ${why}`,
       ...advice("For its log and the next step, run", command),
       ...{ number: task, key: id, reason },
     };

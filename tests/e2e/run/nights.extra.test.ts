@@ -43,8 +43,11 @@ const NEVER_LAND = ["leavesAWatcher", "stashesHalf", "hopeless", "isCancelled"];
 const AGENT = `PATH=$PATH:/usr/bin
 set -- \${text##*Name: }; name=$1
 rm $MARKS/limit 2>/dev/null && exit 1
-work() { echo done >> $name.1; echo done >> $name.2; }
-save() { git add -A; git commit -qm "$name"; }
+work() {
+  case $prompt in *interrupted*) rm -f $name.1 $name.2 ;; esac
+  echo done >> $name.1; echo done >> $name.2
+}
+save() { git add -A; git commit -q --allow-empty -m "$name"; }
 case $2 in
 ${Object.entries(HABITS).map(([habit, script]) => `${habit}) ${script} ;;`).join("\n")}
 esac`;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import { openBackend, openClient, runStatus } from "../../../mod.ts";
-import { tempDir } from "../../helpers/git.ts";
+import { tempDir, write } from "../../helpers/git.ts";
 import { run, runJson } from "../harness/agent.ts";
 import { makeGate } from "../harness/faults.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -69,16 +69,87 @@ scenario(
   },
 );
 
-scenario("a retry after a failure begins clean, and can read the failed attempt", async () => {
-  const world = await night(`if once first; then echo idea > draft; exit 1; fi
-    once second && exit 1
-    kept=\${prompt##*its files in }; test ! -e draft && cp "\${kept%%\n*}/draft" copy`);
+scenario("the attempt after a failure begins clean, with a patch of the failed one", async () => {
+  const world = await night(`PATH=$PATH:/usr/bin
+    if once first; then echo one > saved; git add saved; git commit -qm Save; echo two > draft; exit 1; fi
+    test ! -e draft || exit 65
+    case $prompt in *.agentq-earlier.patch*) git apply .agentq-earlier.patch ;; esac`);
   await world.enqueue("a");
-  const { a } = await world.run(1, "--max-attempts", "2");
-  assert.ok(fs.existsSync(join(a.clone, "draft")));
-  await world.follow(a.command);
   await world.run();
-  assert.deepEqual([world.show("copy"), world.clones()], ["idea", []]);
+  assert.deepEqual(world.files(), ["agentq.json", "draft", "list", "saved"]);
+  assert.deepEqual(world.clones(), []);
+});
+
+for (const round of ["job", "repair"]) {
+  scenario(`a lone ${round} dies at a limit, and its retry goes on with its edits`, async () => {
+    const world = await night(
+      `test $round = job && test ${round} = repair -a $id = a && { touch broken; exit; }
+      once edited && touch early
+      test -e $MARKS/lifted || { echo "Limit reached"; exit 1; }; rm -f broken; touch $id`,
+    );
+    await world.enqueue("a");
+    if (round === "job") await world.enqueue("b", "Do b\nAfter: a");
+    const { a, b } = await world.run(1, "--max-attempts", "3");
+    if (b) assert.match(b.reason, /after a, which has failed/);
+    else assert.equal((await runJson(world.ada, ["status", "--key", "a"])).claimedBy, null);
+    write(world.marks, "lifted", "");
+    await world.follow(a.command);
+    await world.run();
+    assert.deepEqual(world.files(), ["a", "agentq.json", ...b ? ["b"] : [], "early", "list"]);
+  });
+}
+
+scenario("jobs that fail last get a verdict within the cap, and keep their edits", async () => {
+  const world = await night(`once $id && touch half-$id
+    test $id = good -o -e $MARKS/lifted || { echo "Limit reached"; exit 1; }`);
+  const ids = ["a", "b", "c", "d"];
+  for (const id of ["good", ...ids]) await world.enqueue(id);
+  const jobs = await world.run(1, "--max-runs", "10", "--backoff", "0.02");
+  write(world.marks, "lifted", "");
+  for (const id of ids) {
+    assert.equal(jobs[id].outcome, "dead-letter");
+    assert.match(jobs[id].reason, /Limit reached/);
+    await world.follow(jobs[id].command);
+  }
+  await world.run();
+  assert.equal(world.files().filter((file) => file.startsWith("half-")).length, 5);
+});
+
+scenario("jobs at a limit are shown at once, and their starts are not spent", async () => {
+  const gate = makeGate();
+  const world = await night(`test $id = good && { touch good; exit; }
+    for n in 1 2 3; do once limit$n && { echo "Limit reached"; exit 1; }; done
+    once gate && { ${gate.shell}; }; touch $id`);
+  for (const id of ["good", "a", "b"]) await world.enqueue(id);
+  const worker = world.startRun("--max-runs", "4", "--backoff", "1");
+  await gate.reached();
+  const why = "the agent fails on every job, .* UTC: exit status 1: Limit reached";
+  const table = (await run(world.ada, ["run", "night", "--status"])).stdout;
+  assert.match(table, new RegExp(`^[ab] +waiting .* Limit reached$[^]*^[ab]: ${why}$`, "m"));
+  const { problems } = await runJson(world.ada, ["status"]);
+  assert.deepEqual(problems.map(({ code }) => code), ["job-waiting"]);
+  assert.match(problems[0].message, new RegExp(`waits: ${why}`));
+  gate.open();
+  assert.equal((await worker.done).status, 0);
+});
+
+scenario("a job that is interrupted goes on with its edits", async () => {
+  const gate = makeGate();
+  const world = await night(`if once first; then touch early; ${gate.shell}; fi; touch late`);
+  await world.enqueue("a");
+  const worker = world.startRun("--grace", "0");
+  await gate.reached();
+  worker.kill("SIGTERM");
+  await worker.done;
+  await world.run();
+  assert.deepEqual(world.files(), ["agentq.json", "early", "late", "list"]);
+});
+
+scenario("the dependant of a blocked job says so", async () => {
+  const world = await night("echo Why > .agentq-blocked");
+  await world.enqueue("a");
+  await world.enqueue("b", "Do b\nAfter: a");
+  assert.match((await world.run(1)).b.reason, /after a, which is blocked\. A retry of a brings/);
 });
 
 scenario("the night is shown while it runs and afterwards, and ends at its cap", async () => {
@@ -102,7 +173,11 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
 
   const table = (await run(ada, ["run", "night", "--status"])).stdout;
   assert.match(table, /^good +landed +\w+ +1 +0 +1 +<b>words\\x07 of good …$/m);
-  assert.match(table, /^bad +failed .*\nlate +waiting .* only 3 times\nnever +waiting /m);
+  assert.match(
+    table,
+    /^bad +failed .*\d +<b>words\\x07 of bad …\nlate +waiting .*\nnever +waiting /m,
+  );
+  assert.match(table, /^bad: exit status 65.*\nlate: .* only 3 times$/m);
   const backend = await openBackend(address);
   const settings = { repo: ada.dir, state: ada.state };
   const [bad] = (await runStatus(backend, "night", { ...settings, id: "bad" })).jobs;
