@@ -447,7 +447,35 @@ since("0.17.0")("restriction: a lander does not take the refused machine's pass"
   assert.equal(readFileSync(join(dir, "runs"), "utf8"), "checked\nchecked\n");
 });
 
-since("0.17.0")("slot: the finished work of a job lands without its agent", (version) => {
+since("0.18.0")(
+  "night: both jobs are shown, and the blocked one goes on with its edits",
+  (version) => {
+    const { dir, run, json } = unpack(`${version}/night`);
+    const clone = { cwd: "clone" };
+
+    const { jobs } = json(["run", "night", "--status"], clone);
+    assert.deepEqual(
+      jobs.map(({ id, outcome, blocked, lastWords }) => [id, outcome, blocked, lastWords]),
+      [["page", "landed", null, "page"], ["server", "dead-letter", "Which port?", "server"]],
+    );
+    run(["queue", "failed", "retry", "night", "server", "--note", "8080"], clone);
+    run(["run", "night", "--until-empty", "--", "sh", "-c", "grep 8080 >> server.txt"], clone);
+    assert.match(git(join(dir, "origin.git"), "show", "main:server.txt"), /^server\n.*8080/);
+  },
+);
+
+since("0.18.0")("alert: the hook names the task that was not queued again, once", (version) => {
+  const { run } = unpack(`${version}/alert`);
+
+  assert.match(String(run(["hook"], { input: HOOK_EVENT })), /agentq reopen 1/);
+  assert.equal(String(run(["hook"], { input: HOOK_EVENT })), "");
+});
+
+/** Only 0.17 had slots. */
+const withSlots = (name: string, body: (version: string) => unknown) =>
+  test(`0.17.0 ${name}`, LIMIT, () => body("0.17.0"));
+
+withSlots("slot: the finished work of a job lands without its agent", (version) => {
   const { dir, run } = unpack(`${version}/slot`);
   const clone = { cwd: "clone" };
 
@@ -456,7 +484,7 @@ since("0.17.0")("slot: the finished work of a job lands without its agent", (ver
   assert.deepEqual(filesOfMain(join(dir, "origin.git")), ["a.txt", "page.txt"]);
 });
 
-since("0.17.0")(
+withSlots(
   "slot: a paused job goes on with its edits, and the slot is then removed",
   (version) => {
     const { dir, run } = unpack(`${version}/slot`);
@@ -477,7 +505,7 @@ since("0.17.0")(
   },
 );
 
-since("0.17.0")(
+withSlots(
   "slot: the edits of a job that is not in its queue are named, and stay",
   (version) => {
     const { dir, run } = unpack(`${version}/slot`);

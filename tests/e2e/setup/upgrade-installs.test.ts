@@ -8,13 +8,13 @@ import { upgradeInstalls } from "../../../src/landing/setup/init/upgrade/install
 import { scenario } from "../harness/scenario.ts";
 import RELEASED from "./released-settings.json" with { type: "json" };
 
-const textOf = (settings: object) => JSON.stringify({ ...settings, requires: "0.17" }, null, 2);
+const textOf = (settings: object) => JSON.stringify({ ...settings, requires: "0.18" }, null, 2);
 const upgraded = (settings: object) => parse(upgradeInstalls(textOf(settings)).text);
 
 scenario("each released file is shortened once, and stays valid", () => {
   for (const [name, { before, after }] of Object.entries(RELEASED)) {
     const { text, replacesInstall } = upgradeInstalls(textOf(before));
-    assert.equal(text, settingsText({ requires: "0.17", ...after }), name);
+    assert.equal(text, settingsText({ requires: "0.18", ...after }), name);
     assert.ok(replacesInstall && parseBranchConfig(Buffer.from(text)).setup!.installs, name);
     assert.deepEqual(upgradeInstalls(text), { text, notes: [] }, name);
   }
@@ -40,7 +40,7 @@ scenario("a team's checks, caches and rules stay", () => {
       regenerate: [...rules, ...before.regenerate],
     }),
     {
-      requires: "0.17",
+      requires: "0.18",
       install: "npm ci",
       cache: ["/build", "/web/.venv"],
       verify: [...after.verify, ...checks],
@@ -72,7 +72,7 @@ scenario("every comment stays", () => {
   const file = (...lines: string[]) => lines.join("\r\n");
   const { text } = upgradeInstalls(file(
     "{ // Ours",
-    '\t"requires": "0.17",',
+    '\t"requires": "0.18",',
     '\t"setup": { /* pinned, */ "run": "npm ci --include=dev", "cleanAfter": true }, // slow',
     '\t"cache": ["node_modules", "/out"],',
     '\t"verify": [',
@@ -89,7 +89,7 @@ scenario("every comment stays", () => {
     text,
     file(
       "{ // Ours",
-      '\t"requires": "0.17",',
+      '\t"requires": "0.18",',
       "\t/* pinned, */",
       '\t"install": "npm ci", // slow',
       '\t"cache": ["/out"],',
