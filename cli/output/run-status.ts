@@ -5,9 +5,10 @@ import { stateOf } from "../../src/run/report.ts";
 import { shortReason } from "../commands/queue/common.ts";
 import { escapeLine } from "./escape.ts";
 import { describeCounts, namerOf } from "./run.ts";
-import { fittedTable, shortAge } from "./table.ts";
+import { fittedTable, shortAge, truncate } from "./table.ts";
 
-const HEADING = ["JOB", "STATE", "AGE", "RUNS", "TASK", "NEW FILES", "LAST WORDS"];
+const HEADING = ["JOB", "STATE", "AGE", "RUNS", "TASK", "NEW FILES", "TITLE", "LAST WORDS"];
+const MAX_TITLE = 40;
 
 /** The time since the job ended, or else since it began. */
 const ageOf = ({ startedAt, endedAt }: JobReport, now: number): string =>
@@ -21,6 +22,7 @@ export function describeJobs(jobs: readonly JobReport[], now: number, columns: n
     stateOf(job),
     ageOf(job, now),
     ...[job.runs, job.task ?? "-", job.newFiles.length].map(String),
+    truncate(job.title ?? "", Math.min(MAX_TITLE, Math.floor(columns / 5))),
     (job.blocked ?? job.lastWords?.split("\n").at(-1) ?? "").replace(/\s+/g, " "),
   ]);
   const explained = jobs.filter(({ reason, blocked }) => reason !== null && blocked === null);
@@ -39,6 +41,7 @@ export function describeOneJob(job: JobReport, now: number): string {
   const since = (time: number | null): string | null =>
     time === null ? null : `${shortAge(time, now)} ago`;
   const fields = {
+    "Title": job.title,
     "Reason": job.reason,
     "Started": since(startedAt),
     "Ended": since(endedAt),

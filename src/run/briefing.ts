@@ -24,7 +24,7 @@ const EARLIER_EDITS =
 export const INTERRUPTED = "An earlier run was interrupted. Its edits are in this directory.";
 
 export const afterBlock = (words: string): string =>
-  `An earlier run was blocked. Its edits are in this directory. It wrote:\n${words}`;
+  `An earlier run was blocked. Any edits that it made are in this directory. It wrote:\n${words}`;
 
 /**
  * The agent may be a script that reads the job as data. So what we add to every prompt comes last, in lines that are
@@ -52,10 +52,9 @@ export function afterRefusal(
   result: ResultDocument | null,
   request: string | null,
 ): string {
-  const lines = conflicts.flatMap(({ path, message, lines = [] }) => [
-    `${path}: ${message}`,
-    ...lines,
-  ]);
+  const lines = conflicts.map(({ path, message, lines = [] }) =>
+    `${path}: ${lines.length > 0 ? `lines ${lines.join(", ")}` : message}`
+  );
   return [
     request === null
       ? `The change for this job has not landed: ${result?.reason ?? "it was withdrawn"}.`

@@ -163,6 +163,7 @@ export async function deliver(
   const after = await readDependencies(run, record.current, message.text(), taskOf, signal);
   after.warnings.forEach(warn);
   const job = readJob(message.text(), after.lines);
+  if (record.current.title !== job.title) record.update({ title: job.title });
   return await runJob({
     ...{ job, place, readTask, runAgent, warn },
     checks: options.checks ?? {},

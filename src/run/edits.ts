@@ -56,8 +56,10 @@ export function newFilesIn(clone: string, known: string[], before?: Work, after?
     const isIn = (tree: Oid, path: string): boolean => trees.at(tree, path).mode !== 0;
     const committed = listedPaths(objects, before.tree, after.tree)
       .filter((path) => !fetched.some((tree) => isIn(tree, path)));
-    return [...committed, ...after.paths.filter((path) => !isIn(after.tree, path))]
-      .filter((path) => !isIn(before.tree, path)).map(pathFromBytes);
+    // A repair begins with the files that its merge has brought.
+    const found = new Set(before.paths);
+    const edited = after.paths.filter((path) => !isIn(after.tree, path) && !found.has(path));
+    return [...committed, ...edited].filter((path) => !isIn(before.tree, path)).map(pathFromBytes);
   });
   return [...new Set([...known, ...added ?? []])]
     .filter((path) => attempt(() => fs.lstatSync(join(clone, path)))).sort().slice(

@@ -25,6 +25,7 @@ const recordSchema = z.object({
   name: z.string(),
   /** The message's token, or else one that only this record knows. */
   token: z.string(),
+  title: z.optional(z.string()),
   /** The lease of the delivery that is at work. It stays set if the worker dies. */
   lease: z.nullable(z.string()),
   /** How many of the message's attempts have ended with the death of a worker. */

@@ -49,6 +49,7 @@ export function reportOf(
   const isOpen = fate.outcome === "unfinished";
   return {
     ...{ id, queue, ...fate },
+    title: record?.title ?? null,
     task: fate.task ?? (isOpen ? record?.task : null) ?? null,
     clone: record?.clone ?? record?.earlier ?? null,
     failed: letter?.failedId ?? null,

@@ -4,6 +4,8 @@ import * as z from "zod/mini";
 export const jobReport = z.object({
   id: z.string(),
   queue: z.string(),
+  /** Its first line, once a worker of this host has read it. */
+  title: z.nullable(z.string()),
   outcome: z.enum([
     "landed",
     "landed-earlier",

@@ -19,7 +19,7 @@ import { SILENT } from "./source.ts";
 import { fate, fateOfTask, isGood } from "./summary.ts";
 
 export interface RunStatusOptions extends Settings {
-  /** Lists only the jobs with this id. */
+  /** Lists only the jobs with this id, or else those whose id begins so. */
   readonly id?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -78,6 +78,12 @@ async function reportsOf(
   return [...[...gone, ...failed].sort((a, b) => (a.endedAt ?? 0) - (b.endedAt ?? 0)), ...open];
 }
 
+/** The table cuts a long id, and ends it with an ellipsis. */
+function named(jobs: readonly JobReport[], id: string): JobReport[] {
+  const exact = jobs.filter((job) => job.id === id);
+  return exact.length > 0 ? exact : jobs.filter((job) => job.id.startsWith(id.replace(/…$/, "")));
+}
+
 /** A person may have approved the task since, or another machine may have finished the job. */
 async function withLanding(job: JobReport, settings: RunStatusOptions): Promise<JobReport> {
   if (job.task === null || job.outcome !== "approval" && job.reason !== GONE) return job;
@@ -116,9 +122,10 @@ export async function runStatus(
     const context = createContext(settings, opener, new AbortController().signal, SILENT);
     const root = join(context.stateDirectory, "jobs");
     const known = knownJobs(namesIn(root).map((name) => join(root, name)));
+    const all = await reportsOf(backend, queues, known);
     const jobs: JobReport[] = [];
-    for (const job of await reportsOf(backend, queues, known)) {
-      if (id === undefined || job.id === id) jobs.push(await withLanding(job, settings));
+    for (const job of id === undefined ? all : named(all, id)) {
+      jobs.push(await withLanding(job, settings));
     }
     if (id !== undefined && jobs.length === 0) {
       throw new AgentqError("message-not-found", `there is no job ${quoted(id)}`, {

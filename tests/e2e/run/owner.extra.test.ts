@@ -172,15 +172,15 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   assert.match(stderr, /^\[bad\] <b>words\\x07 of bad …$/m);
 
   const table = (await run(ada, ["run", "night", "--status"])).stdout;
-  assert.match(table, /^good +landed +\w+ +1 +0 +1 +<b>words\\x07 of good …$/m);
+  assert.match(table, /^good +landed +\w+ +1 +0 +1 +Do good +<b>words\\x07 of good …$/m);
   assert.match(
     table,
-    /^bad +failed .*\d +<b>words\\x07 of bad …\nlate +waiting .*\nnever +waiting /m,
+    /^bad +failed .*\d +Do bad +<b>words\\x07 of bad …\nlate +waiting .*\nnever +waiting /m,
   );
   assert.match(table, /^bad: exit status 65.*\nlate: .* only 3 times$/m);
   const backend = await openBackend(address);
   const settings = { repo: ada.dir, state: ada.state };
-  const [bad] = (await runStatus(backend, "night", { ...settings, id: "bad" })).jobs;
+  const [bad] = (await runStatus(backend, "night", { ...settings, id: "ba…" })).jobs;
   assert.deepEqual([bad.newFiles, bad.lastWords], [["new-bad"], "<b>words\x07 of bad …"]);
 
   const { problems } = await runJson(ada, ["status"]);
