@@ -7,11 +7,11 @@ import { treePaths } from "../../../merge/tree-paths.ts";
 import { hasCommit, listedPathsOf, parentsOf, summaryOf } from "./commits.ts";
 import { isMadeBy, readMoves } from "./moves.ts";
 
-/** How many earlier positions of HEAD, and how many first parents of the branch, are searched. */
+/** How many first parents of the branch are searched. */
 const RECENT_COMMITS = 20;
 
 /**
- * The files that `commits` put back as the worktree had them before several recent changes of the branch.
+ * The files that `commits` change, and that `candidate` has as they were before several recent changes of the branch.
  * A worktree that has made one of those changes had the newer file, so its copy is not outdated.
  * A partial clone may lack the trees to tell.
  */
@@ -23,31 +23,22 @@ export function rewoundFiles(
   const { objects } = clone;
   const trees = treePaths(objects);
 
-  const blobAt = (commit: Oid, path: string): Oid =>
-    trees.at(summaryOf(objects, commit).tree, path).oid;
-  const positions = new Set(
-    readMoves(clone).slice(0, RECENT_COMMITS).flatMap(({ old }) =>
-      old !== null && !commits.includes(old) && hasCommit(objects, old) ? old : []
-    ),
-  );
-  const wasCheckedOut = (path: string): boolean =>
-    [...positions].some((commit) => blobAt(commit, path) === blobAt(candidate, path));
-
   function isRewound(path: string, history: readonly Oid[]): boolean {
-    const age = history.findIndex((commit) => blobAt(commit, path) === blobAt(candidate, path));
+    const fileAt = (commit: Oid) => trees.at(summaryOf(objects, commit).tree, path);
+    const proposed = fileAt(candidate);
+    if (proposed.mode === 0 || fileAt(history[0]!).mode === 0) return false;
+    const age = history.findIndex((commit) => fileAt(commit).oid === proposed.oid);
     const changes = history.slice(0, Math.max(age, 0))
-      .filter((commit, i) => blobAt(commit, path) !== blobAt(history[i + 1]!, path));
+      .filter((commit, i) => fileAt(commit).oid !== fileAt(history[i + 1]!).oid);
     return changes.length > 1 && !changes.some((commit) => wasMadeIn(clone, commit));
   }
 
   return orElse([], () => {
-    const changed = new Set(commits.flatMap((commit) => listedPathsOf(objects, commit)));
-    // Nearly every submit ends here, without reading the branch's history.
-    const paths = [...changed].filter(wasCheckedOut);
-    const [fork] = paths.length > 0 ? mergeBases(objects, upstream, candidate) : [];
+    const paths = new Set(commits.flatMap((commit) => listedPathsOf(objects, commit)));
+    const [fork] = paths.size > 0 ? mergeBases(objects, upstream, candidate) : [];
     if (fork === undefined) return [];
     const history = firstParentsFrom(clone, fork);
-    return paths.filter((path) => isRewound(path, history));
+    return [...paths].filter((path) => isRewound(path, history));
   }, "object-missing");
 }
 
