@@ -3,9 +3,8 @@
  * work in another. Each session has a file in `sessions/` of the state directory, with one path on each line.
  */
 import fs from "node:fs";
-import { dirname, join, relative, resolve } from "node:path";
-import { loadIgnoredPaths, loadStateDirectory } from "../../src/landing/client/commands/hook.ts";
-import type { Activity } from "./tool-calls.ts";
+import { dirname, join, resolve } from "node:path";
+import { loadStateDirectory } from "../../src/landing/client/commands/hook.ts";
 import { type Worktree, worktreeAround } from "./worktree.ts";
 
 /** Only the latest are followed, because each may cost a stop a look at its origin. */
@@ -39,15 +38,11 @@ export function followedWorktrees(session: string): Worktree[] {
 }
 
 /** @throws if the state directory cannot be written */
-export async function follow(session: string, { files, folders }: Activity): Promise<void> {
+export async function follow(session: string, folders: readonly string[]): Promise<void> {
   const record = recordOf(session);
-  if (record === null || files.length + folders.length === 0) return;
+  if (record === null || folders.length === 0) return;
   const known = new Set(readPaths(session));
   const added = new Set(folders.flatMap((folder) => worktreeAround(folder)?.workTree ?? []));
-  for (const file of files) {
-    const top = worktreeAround(dirname(file))?.workTree;
-    if (top && !known.has(top) && !added.has(top) && await couldLand(top, file)) added.add(top);
-  }
   const lines = [...added].filter((top) => !known.has(top)).map((top) => `${top}\n`);
   if (lines.length === 0) return;
   const { keepOutOfCommits } = await loadStateDirectory();
@@ -64,21 +59,6 @@ export function unfollow(session: string, workTree: string): void {
   if (!paths.includes(workTree)) return;
   const lines = paths.filter((path) => path !== workTree).map((path) => `${path}\n`);
   fs.writeFileSync(recordOf(session)!, lines.join(""));
-}
-
-/** Agents keep notes and settings in ignored files of the main checkout, whose other edits are its owner's. */
-async function couldLand(top: string, file: string): Promise<boolean> {
-  const { openRepository } = await import("../../src/git/repository/repository.ts");
-  const { ignoredPaths } = await loadIgnoredPaths();
-  const { withoutLinks } = await import("../../src/platform/fs/directory.ts");
-  const path = relative(top, withoutLinks(file));
-  if (/^\.(\.|git)\//.test(path)) return false;
-  const repository = openRepository(top);
-  try {
-    return !ignoredPaths(repository, top)(path);
-  } finally {
-    repository.close();
-  }
 }
 
 function removeOldRecords(directory: string): void {

@@ -1,26 +1,14 @@
 /**
- * Where an event's tool calls have worked: the files that they edit, and the folders in which they change a task.
- * A look at a worktree does not count, because it may be a colleague's.
+ * The folders in which an event's tool calls change a task.
+ * A look at a worktree or an edit in it does not count, because its other edits may be a colleague's.
  */
 import type { Buffer } from "node:buffer";
 import { existsSync } from "node:fs";
 import { resolve } from "node:path";
 
-export interface Activity {
-  readonly files: readonly string[];
-  readonly folders: readonly string[];
-}
-
 type Fields = Readonly<Record<string, unknown>>;
 
-/** The tools of Claude Code and Cursor, then those of Gemini CLI and Codex. */
-const EDITORS = [
-  ...["Write", "Edit", "MultiEdit", "NotebookEdit", "StrReplace", "Delete"],
-  ...["write_file", "replace", "apply_patch"],
-];
-const FILE_FIELDS = ["file_path", "notebook_path", "path"];
 const FOLDER_FIELDS = ["workdir", "working_directory", "cwd", "dir_path"];
-const PATCHED_FILE = /^\*\*\* (?:Add|Update|Delete) File: (.+)$/gm;
 
 const WORKING_COMMANDS = ["submit", "commit", "start", "reopen", "revert"];
 const MCP_TOOL = /(?:agentq_+|^MCP:)(\w+)$/;
@@ -35,29 +23,24 @@ export function mayHaveActivity(bytes: Buffer): boolean {
   const key = '"tool_name":';
   for (let at = bytes.indexOf(key); at >= 0; at = bytes.indexOf(key, at + 1)) {
     const [, name = ""] = bytes.toString("utf8", at + key.length, at + 200).split('"');
-    if (EDITORS.includes(name) || MCP_TOOL.test(name)) return true;
+    if (MCP_TOOL.test(name)) return true;
   }
   return bytes.includes("agentq ");
 }
 
 /** @param base the folder of relative paths */
-export function activityOf(event: Fields, base: string): Activity {
-  const files: string[] = [];
+export function activityOf(event: Fields, base: string): string[] {
   const folders: string[] = [];
   for (const call of Array.isArray(event.tool_calls) ? event.tool_calls : [event]) {
     const name = String(call?.tool_name);
     const input = fieldsOf(call?.tool_input);
     const folder = pathFrom(base, textIn(input, FOLDER_FIELDS));
     const command = textIn(input, ["command"]);
-    if (EDITORS.includes(name)) {
-      const patched = [...command.matchAll(PATCHED_FILE)].map(([, path]) => path!);
-      const paths = [textIn(input, FILE_FIELDS), ...patched].filter(Boolean);
-      files.push(...paths.map((path) => pathFrom(folder, path)));
-    } else if (WORKING_COMMANDS.includes(MCP_TOOL.exec(name)?.[1] ?? "")) {
+    if (WORKING_COMMANDS.includes(MCP_TOOL.exec(name)?.[1] ?? "")) {
       folders.push(pathFrom(base, textIn(input, ["repo"])));
-    } else folders.push(...foldersOfScript(command, folder));
+    } else if (name !== "apply_patch") folders.push(...foldersOfScript(command, folder));
   }
-  return { files, folders };
+  return folders;
 }
 
 /** Cursor passes the input of an MCP tool as text. */

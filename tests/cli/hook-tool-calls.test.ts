@@ -1,4 +1,4 @@
-/** Which files and folders a tool call has worked in, in each program's format. */
+/** Which folders a tool call has worked in, in each program's format. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
@@ -14,7 +14,7 @@ for (const folder of [here, other, spaced]) fs.mkdirSync(folder);
 function activity(tool_name, tool_input) {
   const event = { tool_name, tool_input };
   const found = activityOf(event, here);
-  const isIdle = found.files.length + found.folders.length === 0;
+  const isIdle = found.length === 0;
   assert.ok(
     isIdle || mayHaveActivity(Buffer.from(JSON.stringify(event))),
     "the shortcut misses it",
@@ -37,7 +37,7 @@ test("a script counts where it changes a task", () => {
       ["cd ../other; echo 'agentq submit'"],
       [`echo "${"x".repeat(1e6)}`],
     ]
-  ) assert.deepEqual(activity("Bash", { command }).folders, folders, command.slice(0, 80));
+  ) assert.deepEqual(activity("Bash", { command }), folders, command.slice(0, 80));
 });
 
 test("each program's fields name the folder", () => {
@@ -49,16 +49,15 @@ test("each program's fields name the folder", () => {
       ["mcp_agentq_reopen", { repo: other }],
       ["MCP:submit", JSON.stringify({ repo: other })],
     ]
-  ) assert.deepEqual(activity(name, input).folders, [other], name);
-  assert.deepEqual(activity("mcp__agentq__status", { repo: other }).folders, []);
+  ) assert.deepEqual(activity(name, input), [other], name);
+  assert.deepEqual(activity("mcp__agentq__status", { repo: other }), []);
 });
 
-test("a file counts if it was edited", () => {
+test("an edit or a look does not count", () => {
   const file = join(other, "file");
-  const patch = "*** Begin Patch\n*** Update File: ../other/file\n+agentq submit\n*** End Patch";
-  assert.deepEqual(activity("Write", { file_path: file }).files, [file]);
-  assert.deepEqual(activity("apply_patch", { command: patch }), { files: [file], folders: [] });
+  const patch = "*** Begin Patch\n*** Update File: ../other/file\n agentq submit\n*** End Patch";
+  assert.deepEqual(activity("apply_patch", { command: patch }), []);
   for (const input of [{ file_path: file }, null, 7, "text", { command: [] }]) {
-    assert.deepEqual(activity("Read", input), { files: [], folders: [] });
+    for (const tool of ["Read", "Write"]) assert.deepEqual(activity(tool, input), []);
   }
 });

@@ -15,13 +15,14 @@ import { mergedEntries, unwritableFiles } from "./in-progress-entries.ts";
 import { makeWriters } from "./in-progress-journal.ts";
 import { findLosses, planMerge } from "./in-progress-plan.ts";
 import { refuseLinkedFolder } from "./linked-folder.ts";
-import { protectLocalContent } from "./local-content.ts";
+import { type Fork, protectLocalContent } from "./local-content.ts";
 
 export interface Replacement {
   /** Describes the files as they are now. It has no unmerged entries. */
   readonly current: IndexFile;
   readonly wanted: readonly TreeLeaf[];
   readonly sparse: SparseMatcher | null;
+  readonly fork?: Fork;
   /** Names the temporary files, so that a recovery can remove them. */
   readonly nonce?: string;
   /** Called once nothing is in the way, before the first file changes. */
@@ -36,7 +37,8 @@ export interface Replacement {
 export async function replaceFiles(
   repository: Repository,
   workTree: string,
-  { current, wanted, sparse, nonce = randomBytes(8).toString("hex"), beforeWriting }: Replacement,
+  { current, wanted, sparse, fork, nonce = randomBytes(8).toString("hex"), beforeWriting }:
+    Replacement,
 ): Promise<IndexEntry[]> {
   const plan = planMerge(current.entries, wanted, [], sparse);
   const written = plan.changes.flatMap(({ after }) => after ?? []);
@@ -55,7 +57,7 @@ export async function replaceFiles(
   if (unwritable !== null) {
     throw new AgentqError("filter-unavailable", unwritable.message, { hint: "Use git for this." });
   }
-  protectLocalContent(repository, writers.before, current.entries, plan.changes);
+  protectLocalContent(repository, writers.before, current.entries, plan.changes, fork);
   beforeWriting?.();
   try {
     const stats = await applyChanges(writers.after, plan.changes, () => undefined, assertUntouched);

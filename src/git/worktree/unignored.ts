@@ -14,6 +14,8 @@ const PATHS = "AGENTQ_UNIGNORED";
 /** Its entries are `STAMP DIGEST PATH`. Of several for one path, the last counts. */
 const CONTENTS = "AGENTQ_UNIGNORED_CONTENTS";
 const ENTRY = /^(\S+) (\S+) (.+)$/s;
+/** As a digest, it matches every content. */
+const ANY = "*";
 const PIECE_BYTES = 1 << 20;
 
 interface Content {
@@ -35,6 +37,12 @@ export function noteUnignored(gitDir: string, paths: readonly string[], files?: 
   addPaths(join(gitDir, PATHS), paths);
 }
 
+/** Notes files that stay local data, however they change. @throws `io-error` */
+export function noteLocalData(gitDir: string, paths: readonly string[]): void {
+  addPaths(join(gitDir, CONTENTS), paths.map((path) => `${ANY} ${ANY} ${path}`));
+  addPaths(join(gitDir, PATHS), paths);
+}
+
 /** Those of the noted paths whose files no longer have the recorded content. @throws `io-error` */
 export function changedSinceUnignored(
   gitDir: string,
@@ -48,6 +56,7 @@ export function changedSinceUnignored(
     // A directory is a nested repository, whose files no commit here would hold.
     if (stat === null || stat.isDirectory()) return false;
     if (recorded === undefined) return true;
+    if (recorded.digest === ANY) return false;
     return recorded.stamp !== stampOf(stat) && recorded.digest !== digestOf(files, path, stat);
   });
 }

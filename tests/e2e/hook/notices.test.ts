@@ -140,20 +140,18 @@ scenario("a worktree hears only of its own tasks, and so does its subagent", asy
 scenario("a session hears from the worktrees in which it has worked, and no others", async () => {
   const { ada, bot } = team();
   await refuse(ada, bot);
-  write(ada.dir, ".git/info/exclude", "notes\n");
   const record = join(ada.dir, ".git/agentq-tasks/t1.json");
   const untold = fs.readFileSync(record);
   const expected = REFUSAL.replace("reopen 0", `reopen 0 --repo ${ada.dir}`);
   const cwd = tempDir();
   const shell = (command) => ({ tool_name: "Bash", tool_input: { command } });
-  const edit = (path) => ({ tool_name: "Edit", tool_input: { file_path: join(ada.dir, path) } });
+  const submit = shell(`cd ${ada.dir} && agentq submit`);
   const rows = [
     [shell(`cd ${ada.dir} && agentq status`), undefined],
-    [edit("notes"), undefined],
-    [edit(".git/config"), undefined],
-    [{ ...edit("broken"), agent_id: "a1b2" }, undefined],
-    [{ tool_calls: [shell("ls"), edit("broken")] }, expected],
-    [shell(`cd ${ada.dir} && agentq submit`), expected],
+    [{ tool_name: "Edit", tool_input: { file_path: join(ada.dir, "broken") } }, undefined],
+    [{ ...submit, agent_id: "a1b2" }, undefined],
+    [{ tool_calls: [shell("ls"), submit] }, expected],
+    [submit, expected],
   ];
   for (const [index, [call, answer]] of rows.entries()) {
     const session = { session_id: `session-${index}`, cwd };

@@ -52,8 +52,12 @@ test("a bit that only the index has stops a commit, and otherwise the file's mod
     assert.equal(mode(), "100644");
     await ada(`git add --chmod=+x run; cd sub; ${makeExecutable}; agentq submit -m Two`);
     assert.equal(mode(), "100755");
-    await ada("echo 3 > run; git add --chmod=-x run; agentq submit -m Three; test -x run");
+    const again = await ada("echo 3 > run; git add --chmod=-x run; agentq submit -m Three", 2);
+    const [makePlain, keepExecutable] = again.match(/(?<=run: ).*/g)!;
+    await ada(`${keepExecutable}; agentq submit -m Three`);
     assert.equal(mode(), "100755");
+    await ada(`git add --chmod=-x run; ${makePlain}; agentq submit -m Four`);
+    assert.equal(mode(), "100644");
   }));
 
 test("a file that lost its ignore rule stays local until it changes, and then stops a commit", () =>
@@ -66,6 +70,24 @@ test("a file that lost its ignore rule stays local until it changes, and then st
     const stopped = await ada("echo 2 > two; agentq submit -m Two", 2);
     await ada(`${/git add .*/.exec(stopped)![0]}; agentq submit -m Two; agentq wait`);
     assert.equal(git(origin, "ls-tree", "--name-only", "main:lib"), "code");
+  }));
+
+test("a file that the task set aside ignores stays local, however it changes", () =>
+  withWorld(async ({ ada, files }) => {
+    await ada("echo dev.log >> .gitignore; echo 1 > dev.log; agentq submit -m Ignore --no-wait");
+    await ada("agentq start; echo 2 >> dev.log; echo 1 > one; agentq submit -m One; agentq wait");
+    assert.ok(files().includes("one") && !files().includes("dev.log"));
+  }));
+
+test("an old copy from another worktree stops a submit", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada("save Start list; git push");
+    await ben("git pull -q");
+    for (const name of ["one", "two"]) {
+      await ben(`echo ${name} | tee ${name} >> list; agentq submit -m ${name}`);
+    }
+    const copy = "git fetch -q; git worktree add -q ../new origin/main; cp list ../new; cd ../new";
+    assert.match(await ada(`${copy}; save Help help; agentq submit`, 1), /old copy/);
   }));
 
 test("leftovers stop a submit until they are deleted or scrubbed", () =>

@@ -13,7 +13,3 @@ export const loadInstaller = (): Promise<typeof import("../../setup/init/agent-h
 export const loadStateDirectory = (): Promise<
   typeof import("../../setup/init/state-directory.ts")
 > => import("../../setup/init/state-directory.ts");
-
-export const loadIgnoredPaths = (): Promise<
-  typeof import("../../checks/checkouts/ignored-paths.ts")
-> => import("../../checks/checkouts/ignored-paths.ts");

@@ -17,6 +17,7 @@ export interface Undecided extends Contradictions {
 export const NOTHING_UNDECIDED: Undecided = {
   removals: [],
   executables: [],
+  plainFiles: [],
   unignored: [],
   unreadable: [],
 };
@@ -42,9 +43,10 @@ export function refuseUndecided(workTree: string, undecided: Undecided): void {
 
 function questionsOn(
   workTree: string,
-  { removals, executables, unignored, unreadable }: Undecided,
+  { removals, executables, plainFiles, unignored, unreadable }: Undecided,
 ): Question[] {
-  const files = executables.map((path) => shellPath(`${byteString(workTree)}/${path}`));
+  const files = (paths: readonly string[]): string =>
+    paths.map((path) => shellPath(`${byteString(workTree)}/${path}`)).join(" ");
   return [{
     paths: removals,
     problem: `The removal of ${listPaths(removals)} is staged, but a file is at that path.`,
@@ -56,8 +58,15 @@ function questionsOn(
     paths: executables,
     problem: `An executable bit is staged for ${listPaths(executables)}, but the file lacks it.`,
     answers: [
-      `If it should be executable, run: chmod +x ${files.join(" ")}`,
+      `If it should be executable, run: chmod +x ${files(executables)}`,
       `If it should not, run: ${gitAdd(executables)}`,
+    ],
+  }, {
+    paths: plainFiles,
+    problem: `The index lacks the executable bit of ${listPaths(plainFiles)}, but the file has it.`,
+    answers: [
+      `If it should lose the bit, run: chmod -x ${files(plainFiles)}`,
+      `If it should keep it, run: ${gitAdd(plainFiles)}`,
     ],
   }, {
     paths: unignored,

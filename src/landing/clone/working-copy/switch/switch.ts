@@ -1,6 +1,7 @@
 /** Stores the files of a worktree, and replaces them and HEAD in one step. journal.ts covers a kill. */
 import { join } from "node:path";
 import { AgentqError } from "../../../../errors.ts";
+import { mergeBases } from "../../../../git/history/history.ts";
 import { type IndexFile, lockIndex, readIndex } from "../../../../git/index/index-file.ts";
 import { expandTree } from "../../../../git/index/tree-leaves.ts";
 import { writeTree } from "../../../../git/index/write-tree.ts";
@@ -106,6 +107,11 @@ export async function switchWorktree(
       current: from.index,
       wanted: leaves,
       sparse: sparseMatcher(repository),
+      fork() {
+        const [fork] = from.head === null ? [] : mergeBases(objects, from.head, head);
+        if (fork === undefined) return undefined;
+        return expandTree(objects, parseCommit(objects.read(fork).data, fork).tree).leaves;
+      },
       nonce: journal.nonce,
       beforeWriting() {
         writeSwitchJournal(repository, journal);
