@@ -37,13 +37,20 @@ test("a fix on the clone's own release branch needs its branch, and a pushed fea
     assert.deepEqual(files(), ["one", "two"]);
   }));
 
-test("a tracked branch that the clone has never pushed gets one question", () =>
+test("a session's branch, which a service has made, gets no question", () =>
   withWorld(async ({ ada, ben, files }) => {
     await ada("git push origin main:session");
     await ben("git fetch; git switch session; save One one");
-    await ben("agentq submit", 64);
-    await ben("agentq submit --branch main; save Two two; agentq submit; agentq wait");
+    await ben("agentq submit; save Two two; agentq submit; agentq wait");
     assert.deepEqual(files(), ["one", "two"]);
+  }));
+
+test("the user's own branch is led to land after a checkout, if the call names its target", () =>
+  withWorld(async ({ ada, ben, files }) => {
+    await ada("git switch -c task; save Half half; git push origin task");
+    await ben("git config user.name Ada; git config user.email ada@example.com; git fetch");
+    await ben(firstCommand(await ben("git switch task; agentq submit --branch main", 1)));
+    assert.deepEqual(files(), ["half"]);
   }));
 
 test("a new clone of a task's branch is led to land it", () =>

@@ -93,8 +93,8 @@ test("a tracked branch is in doubt unless it is the clone's own feature branch",
       [{ beganHere: true, looksLikeRelease: true }, {}, BOTH],
       [{ looksLikeRelease: true }, {}, undefined, "number"],
       [{ looksLikeRelease: true }, { hasUpstream: false }, undefined],
-      [{ wasNeverPushed: true }, {}, BOTH],
-      [{ wasNeverPushed: true, looksLikeRelease: true, isSettled: true }, {}, undefined],
+      [{}, {}, undefined],
+      [{ looksLikeRelease: true, isSettled: true }, {}, undefined],
       [{}, { hasUpstream: false, hasLostWork: true }, ["main"]],
     ]
   ) {
@@ -131,6 +131,7 @@ test("what is left is judged for the branch that lacks the least", () => {
   assert.deepEqual(left(work({}, [theirs, queued, own], [queued, own])), ["own"]);
   assert.deepEqual(left(work({}, [theirs], [queued, queued])), []);
   assert.deepEqual(left({ ...work({}, []), releaseGap: { commits: [own] } }), ["own"]);
+  assert.deepEqual(left({ ...work({}, []), releaseGap: { commits: [theirs] } }), []);
   assert.deepEqual(left({ ...work({}, [own]), releaseGap: { commits: [] } }), ["own"]);
   assert.deepEqual(left(work({ isOnOriginHead: true }, [theirs])), []);
   assert.deepEqual(left(work({ isOnOriginHead: true }, [theirs]), true), ["theirs"]);

@@ -30,7 +30,7 @@ export function readCommits(view: View, scope: Scope, commits: readonly Oid[]): 
   const fieldsOf = (oid: Oid): Fields<Version> => ({
     oid: () => oid,
     isMadeInWorktree: () => made().has(oid),
-    wasCheckedOut: () => firstArrival(clone, oid)?.is === "checkout",
+    wasCheckedOut: () => scope.isOfHead && firstArrival(clone, oid)?.is === "checkout",
     merges: () => mergesOf(oid),
     isOnUsual: () => usualTip() !== null && holds(clone, usualTip()!, oid),
   });

@@ -148,8 +148,6 @@ export interface Upstream {
   readonly beganHere: boolean;
   /** The clone got it by a fetch, with commits that the default branch lacks. */
   readonly hasOthersWork: boolean;
-  /** The clone has a copy of it, and has never pushed to it. */
-  readonly wasNeverPushed: boolean;
   /** It has the name of a release branch, or a version's tag on a commit of its own. */
   readonly looksLikeRelease: boolean;
   /** A commit that was made on HEAD's branch has been submitted to the default one. */

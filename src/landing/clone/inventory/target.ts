@@ -139,13 +139,8 @@ export function doubtAboutUpstream(
     return { ...ask(`whose commits from other clones would go to ${usual} too`), takesAlong: name };
   }
   // No recorded fact tells a fix for such a branch from a feature, so the agent says it once.
-  if (about === "number" || upstream.isSettled) return null;
-  if (upstream.looksLikeRelease) {
-    return ask(`which looks like a release branch, but the default branch is ${usual}`);
-  }
-  return upstream.wasNeverPushed
-    ? ask(`which this clone has never pushed to, but the default branch is ${usual}`)
-    : null;
+  if (about === "number" || upstream.isSettled || !upstream.looksLikeRelease) return null;
+  return ask(`which looks like a release branch, but the default branch is ${usual}`);
 }
 
 /** The release branch that HEAD tracks. Commits that it lacks are left to submit, even if another branch has them. */

@@ -15,7 +15,8 @@ function closestGap<G extends Gap>(gaps: readonly G[]): G {
 export function decidingGap<G extends Gap>(gaps: readonly G[], releaseGap?: G): G {
   const closest = closestGap(gaps);
   if (releaseGap === undefined || unsubmittedIn(closest).length > 0) return closest;
-  return unsubmittedIn(releaseGap).length > 0 ? releaseGap : closest;
+  // A branch that has only caught up with another has no work of the agent.
+  return unsubmittedIn(releaseGap).some(({ isFetched }) => !isFetched) ? releaseGap : closest;
 }
 
 /** Every fresh clone is there, whatever branch the team works on. */
@@ -47,7 +48,7 @@ export function wereCheckedOut(commits: readonly Commit[]): boolean {
   const [first] = commits;
   if (first === undefined || !areFetched(commits)) return false;
   const version = first.isFetched ? first : first.original;
-  return version.wasCheckedOut && version.merges.length === 0;
+  return version.wasCheckedOut && version.merges.length + first.merges.length === 0;
 }
 
 /**

@@ -53,7 +53,6 @@ export function readUpstream(view: View, name: string): Upstream {
       const isAhead = (): boolean => !(usualTip && isAncestor(clone.objects, tip, usualTip));
       return orElse(false, isAhead, "object-missing");
     },
-    wasNeverPushed: () => Boolean(tip) && !log.some(({ is }) => is === "push"),
     looksLikeRelease: () =>
       isReleaseName(name) || orElse(false, () => hasOwnTag(view, tip || null, usualTip || null)),
     isSettled() {

@@ -165,17 +165,18 @@ function answersTo(
   const { line, tracked } = readDeclared(clone, context.remote);
   const isByOther = ({ commit }: Foreign): boolean => !commit.isByUser && !commit.isMerge;
   const wereCheckedOut = areUnderReview(question);
+  const isResumed = context.branch !== null && tracked !== null &&
+    ![usual.branch, usual.head, ...lasting].includes(tracked) &&
+    commits.every((one) => isOn(tracked, one) && !isOn(usual.branch, one) && !isByOther(one));
   const answers = answersFor({
-    wereOnlyRead: wereCheckedOut && !hasOwn,
+    wereOnlyRead: wereCheckedOut && !hasOwn && !isResumed,
     wereCheckedOut,
     areNamed: areNamed || ofOriginHead.length === commits.length && line === usual.head,
     beganOnOriginHead: ofOriginHead.length > 0 &&
       (bases.length === 0 || bases.includes(usual.head)) &&
       !ofOriginHead.some(({ version }) => version.isMadeInWorktree),
     beganOnOtherBranch: bases.length > 0,
-    isResumed: context.branch !== null && tracked !== null &&
-      ![usual.branch, usual.head, ...lasting].includes(tracked) &&
-      commits.every((one) => isOn(tracked, one) && !isOn(usual.branch, one) && !isByOther(one)),
+    isResumed,
     hasOtherAuthor: commits.some(isByOther),
   });
   return { ...answers, ofOriginHead };
