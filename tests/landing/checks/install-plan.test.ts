@@ -128,6 +128,7 @@ test("a dependency's script runs again unless the install's reads show that it n
       ["npm ci", none, false, { ".npm-extension.mjs": "" }, /npm ci$/],
       ["npm ci --ignore-scripts", [], false, add, /^$/],
       ["A=b pnpm i", none, false, add, /A=b pnpm rebuild -r gen \|\|/],
+      ["pnpm i", none, false, add, /config get ignore-scripts \| grep -qx true \|\| pnpm rebuild/],
       ["bun install", none, false, edit, /^$/],
       ["deno install", none, false, add, /^$/],
       ["bun install", none, false, add, /bun install/],

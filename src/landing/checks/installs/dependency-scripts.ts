@@ -158,11 +158,14 @@ export function rebuildScript(place: Place, install: Install, names: readonly st
       [...flags, ...names].map((one) => shellWord(one)).join(" ")
     }`;
   const isYarn1 = !read(place, posix.join(byteString(folder), "yarn.lock")).includes("__metadata:");
-  const rebuild = manager === "yarn" && isYarn1
-    ? `test "$(${variablesOf(install)}yarn config get ignore-scripts)" = true || ${
-      call("npm rebuild")
-    }`
-    : call(manager === "pnpm" ? "pnpm rebuild -r" : `${manager} rebuild`);
+  // These two rebuilds would ignore the setting. Yarn 1 also takes it as a flag in `.yarnrc`.
+  const unlessForbidden = (question: string, start: string): string =>
+    `${variablesOf(install)}${manager} config ${question} || ${call(start)}`;
+  const rebuild = manager === "pnpm"
+    ? unlessForbidden("get ignore-scripts | grep -qx true", "pnpm rebuild -r")
+    : manager === "yarn" && isYarn1
+    ? unlessForbidden(`list | grep -Eq "ignore-scripts'?: '?true"`, "npm rebuild")
+    : call(`${manager} rebuild`);
   return `${environmentOf(true)}; ${rebuild} || touch ${FAILED}`;
 }
 
