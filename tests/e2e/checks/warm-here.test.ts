@@ -153,3 +153,11 @@ scenario("a setup runs in the branch's sandbox, and keeps no link to a store", a
   assert.deepEqual([read({ dir: store }, "package"), read(main, "deps/box")], ["1", "yes\n"]);
   assert.equal(changes(main).trim(), "M agentq.json");
 });
+
+scenario("a file that the install makes from the worktree's edits stops a commit", async () => {
+  const { main } = project({ script: "cp schema generated" });
+  write(main.dir, "schema", "1");
+  await here(main);
+  const { error } = await runJson(main, ["commit", "-m", "Add a schema"], 2);
+  assert.deepEqual(error.details.paths, ["generated"]);
+});

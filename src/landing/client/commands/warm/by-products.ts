@@ -4,6 +4,7 @@
  *   a tracked file that it has changed   is restored, and the changed version goes into the git directory
  *   a new lock file                      is removed, because its user may want to commit one later
  *   another new file that is not ignored is listed in `info/exclude`
+ *   such a file, in a worktree with work stops the next commit, because it may have been generated from that work
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
@@ -93,11 +94,16 @@ const editedIn = (clone: Repository): string[] =>
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
+ * @param hasCommits whether HEAD has work that the branch lacks
  * @returns a function that returns the new untracked paths
  */
 export function watchByProducts(
   clone: Repository,
-  { cache, locks }: { readonly cache: readonly string[]; readonly locks: readonly string[] },
+  { cache, locks, hasCommits }: {
+    readonly cache: readonly string[];
+    readonly locks: readonly string[];
+    readonly hasCommits: boolean;
+  },
   warn: Warn,
 ): () => string[] {
   const top = clone.workTree!;
@@ -152,7 +158,17 @@ export function watchByProducts(
     const newLocks = added.filter((path) => locks.includes(path) && !isIgnored(pathText(path)));
     newLocks.forEach((path) => files.remove(path));
     const others = added.filter((path) => !newLocks.includes(path));
-    excludeFromCommits(clone, byFolder(others, [...before, ...trackedPaths(clone)]), warn);
+    const paths = byFolder(others, [...before, ...trackedPaths(clone)]);
+    const isCache = pathMatcher(cache);
+    const isPlainFile = (path: string): boolean =>
+      !files.isDirectory(path) && !isCache(path) && !isIgnored(pathText(path));
+    const hasWork = hasCommits || edits.size > 0 || [...before].some(isPlainFile);
+    const undecided = hasWork ? paths.filter(isPlainFile) : [];
+    if (undecided.length > 0) {
+      noteUnignored(clone.gitDir, undecided);
+      warn(`the install has created ${listPaths(undecided)}. Ignore, delete or add that`);
+    }
+    excludeFromCommits(clone, paths.filter((path) => !undecided.includes(path)), warn);
     return others;
   };
 }

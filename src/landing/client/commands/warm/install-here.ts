@@ -45,6 +45,8 @@ export interface HereOptions {
   readonly state: string | null;
   readonly url: string | null;
   readonly signal: AbortSignal;
+  /** HEAD is known to have work that the branch lacks. */
+  readonly hasCommits?: boolean;
   /** Changes to the commands' environment. */
   readonly env?: Env;
   readonly onOutput?: OnOutput;
@@ -171,7 +173,7 @@ async function runSteps(
   const locks = installs.flatMap(locksOf).map(byteString);
   const tidy = watchByProducts(
     clone,
-    { cache: [...USUAL_FOLDERS, ...cache ?? []], locks },
+    { cache: [...USUAL_FOLDERS, ...cache ?? []], locks, hasCommits: options.hasCommits ?? false },
     options.warn,
   );
   let isCopied = false;
