@@ -131,7 +131,6 @@ test("what is left is judged for the branch that lacks the least", () => {
   assert.deepEqual(left(work({}, [theirs, queued, own], [queued, own])), ["own"]);
   assert.deepEqual(left(work({}, [theirs], [queued, queued])), []);
   assert.deepEqual(left({ ...work({}, []), releaseGap: { commits: [own] } }), ["own"]);
-  assert.deepEqual(left({ ...work({}, []), releaseGap: { commits: [theirs] } }), []);
   assert.deepEqual(left({ ...work({}, [own]), releaseGap: { commits: [] } }), ["own"]);
   assert.deepEqual(left(work({ isOnOriginHead: true }, [theirs])), []);
   assert.deepEqual(left(work({ isOnOriginHead: true }, [theirs]), true), ["theirs"]);

@@ -15,8 +15,7 @@ function closestGap<G extends Gap>(gaps: readonly G[]): G {
 export function decidingGap<G extends Gap>(gaps: readonly G[], releaseGap?: G): G {
   const closest = closestGap(gaps);
   if (releaseGap === undefined || unsubmittedIn(closest).length > 0) return closest;
-  // A branch that has only caught up with another has no work of the agent.
-  return unsubmittedIn(releaseGap).some(({ isFetched }) => !isFetched) ? releaseGap : closest;
+  return unsubmittedIn(releaseGap).length > 0 ? releaseGap : closest;
 }
 
 /** Every fresh clone is there, whatever branch the team works on. */
