@@ -7,8 +7,8 @@
  * - A job that has failed before another succeeded is a suspect, and no witness against the program.
  * - A program at its limit does no work, so a repeated failure with new edits is the job's.
  *
- * An agent goes on with the edits of a failed start if the program is at fault, or if a later start of a job that is no
- * suspect has failed without changing a file. That holds for the retry of a dead letter too.
+ * An agent goes on with the edits of a failed start only once a start has failed without changing a file: any start if
+ * the program is at fault, and otherwise one of that job, unless it is a suspect. That holds for a dead letter too.
  */
 import { type Backoff, backoffMs } from "../queuefs/backoff.ts";
 import type { JobName, JobRecord } from "./records.ts";
@@ -70,8 +70,6 @@ export interface Blame {
   convict(label: string): void;
   /** Offers the refunds that are due. Each is offered again until `pay` returns true. */
   settle(pay: (refund: Refund) => boolean): void;
-  /** Returns how many starts have changed no file through the program's fault. Each is returned once. */
-  takeIdleStarts(): number;
   /** Whether the job's agent is to go on with the edits of a failed start. */
   keepsEdits(label: string): boolean;
   /** Whether the job has had all its tries with an agent that has never succeeded. */
@@ -91,14 +89,15 @@ export function createBlame(
   const suspects = new Map<string, readonly string[]>();
   let hasSucceeded = false;
   let beganAt = 0;
-  let idleStarts = 0;
+  /** A start of the streak has changed no file. Until then, its edits may be those of ordinary failures. */
+  let hasStalled = false;
 
   const isProgramAtFault = (): boolean =>
     maxAttempts > 1 && [...streak.keys()].filter((label) => !suspects.has(label)).length > 1;
 
   function keepsEdits(label: string): boolean {
     const entry = streak.get(label);
-    if (!entry?.kept) return false;
+    if (!entry?.kept || !hasStalled) return false;
     return isProgramAtFault() ? entry.isExcusable : entry.isIdle && !suspects.has(label);
   }
 
@@ -115,7 +114,7 @@ export function createBlame(
       for (const label of cleared) suspects.delete(label);
       streak.clear();
       hasSucceeded = true;
-      idleStarts = 0;
+      hasStalled = false;
     },
     failed(job, { before, after, kept }) {
       if (streak.size === 0) beganAt = now();
@@ -131,7 +130,7 @@ export function createBlame(
         kept: kept ?? last?.kept ?? null,
       };
       streak.set(labelOf(job), entry);
-      if (isIdle) idleStarts++;
+      hasStalled ||= isIdle;
       if (!isExcusable) return null;
       if (!isProgramAtFault()) {
         entry.attempts++;
@@ -156,11 +155,6 @@ export function createBlame(
         entry.attempts -= attempts;
         if (kept !== null) entry.kept = null;
       }
-    },
-    takeIdleStarts() {
-      const count = isProgramAtFault() ? idleStarts : 0;
-      idleStarts -= count;
-      return count;
     },
     isHopeless: (label) => !hasSucceeded && (streak.get(label)?.failures ?? 0) >= maxAttempts,
   };

@@ -11,7 +11,7 @@ import { PATCH_FILE } from "./earlier-edits.ts";
 import type { JobRecord } from "./records.ts";
 
 const RULES: readonly string[] = [
-  "When you exit, all files in this directory are submitted for you, so delete scratch files. You need not commit or run agentq, even if the project's instructions say so. Do not push.",
+  "When you exit, all files in this directory are submitted for you, so delete scratch files. Unless this prompt asks for it, you need not commit or run agentq, even if the project's instructions say so. Do not push.",
   `If you cannot finish, write why, or your question, into the file ${BLOCKED_FILE} here. Then nothing lands.`,
 ];
 

@@ -73,7 +73,8 @@ export async function deliver(
       const proof = message.token === undefined
         ? "and nothing shows that it is this job's, because the message has no token"
         : "and is another job's";
-      const why = `task ${number} has used this id, ${proof}. Another job needs a new id`;
+      const why =
+        `task ${number} has used this id, ${proof}. Another job needs a new id, and a failed one needs a retry of its dead letter`;
       throw new Stopped(why, spell("show", ticket));
     }
     if (record.current.task !== number) record.update({ task: number });
@@ -105,11 +106,6 @@ export async function deliver(
       return { before: before?.digest, after: after?.digest, kept };
     }
 
-    function noteSuccess(): void {
-      run.blame.succeeded(record.current);
-      run.starts.succeeded(label);
-    }
-
     const timer = task === null ? undefined : setInterval(() => renew(task.branch), RENEWAL_MS);
     try {
       // A remark, like a briefing, shows that an agent has been in the clone.
@@ -127,14 +123,11 @@ export async function deliver(
       if (isAgentqError(error) && !isStopped) throw error;
       const failure = noteEnd(!isBlocked && !isStopped);
       if (isBlocked) {
-        noteSuccess();
+        run.blame.succeeded(record.current);
         await releaseClaim();
         throw error;
       }
-      if (error instanceof PauseRequest) {
-        if (before !== undefined && failure.after === failure.before) run.starts.giveBack(1);
-        throw error;
-      }
+      if (error instanceof PauseRequest) throw error;
       if (isStopped && failure.kept !== null) throw new PauseRequest("the run was stopped");
       if (isAgentqError(error)) throw error;
       const isLast = isPermanent(error) || attempt >= maxAttempts;
@@ -142,7 +135,7 @@ export async function deliver(
     } finally {
       clearInterval(timer);
     }
-    noteSuccess();
+    run.blame.succeeded(record.current);
     if (hasPatch) fs.rmSync(patch, { force: true, recursive: true });
     noteEnd(false);
   }
@@ -173,15 +166,14 @@ export async function deliver(
       run.deferrals.forget(label);
       options.onProgress?.({ kind: "step", id, text });
     },
-    async assertMayRun() {
+    assertMayRun() {
       signal.throwIfAborted();
       if (context.attempt - refunds > maxAttempts + MAX_DEATHS) {
         throw new PermanentFailure(
           `given up after ${context.attempt - 1} attempts: its worker died`,
         );
       }
-      await run.starts.grant(label);
-      signal.throwIfAborted();
+      run.starts.grant();
     },
     async assertHeld() {
       await context.renew?.();

@@ -185,7 +185,6 @@ export function createHandler(run: Run, stop: () => void): Handler<Job> {
       else context.stopping!.throwIfAborted();
       throw isForTheWorker || context.signal.aborted ? error : await afterFault(label, error);
     } finally {
-      run.starts.close(label);
       running--;
     }
   };

@@ -75,7 +75,7 @@ export interface JobContext {
   /** The key's task. The job's own claim is not shown. @throws {Stopped} if the task is another job's */
   readTask(): Promise<TaskStatusDocument | null>;
   /** Call it once for each start of the agent. @throws if the job may start no further one */
-  assertMayRun(): Promise<void>;
+  assertMayRun(): void;
   /** @throws if the job has been cancelled, or has gone to another worker */
   assertHeld(): Promise<void>;
   runAgent(text: string, task: TaskStatusDocument | null): Promise<void>;
@@ -141,7 +141,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
   }
 
   async function begin(): Promise<void> {
-    await context.assertMayRun();
+    context.assertMayRun();
     await place.renewClone();
     onStep("the agent is working");
     record.update({
@@ -159,7 +159,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
     );
 
   async function repair(task: TaskStatusDocument, facts: Facts): Promise<void> {
-    await context.assertMayRun();
+    context.assertMayRun();
     const ticket = newestTicket(task);
     const hasBegun = facts.note.stage !== "idle" && facts.note.ticket === ticket;
     const repairs = hasBegun ? facts.note.repairs : repairsUsed(facts) + 1;
@@ -283,7 +283,7 @@ export async function runJob(context: JobContext): Promise<Ending> {
         break;
       }
       case "resume":
-        await context.assertMayRun();
+        context.assertMayRun();
         onStep("the agent goes on");
         await runAgent(task);
         break;

@@ -18,7 +18,7 @@ import { commandHandler } from "../queuefs/command-handler.ts";
 import type { QueueBackend } from "../queuefs/contract.ts";
 import { checkQueueList } from "../queuefs/names.ts";
 import { startWorker, type Worker } from "../queuefs/worker.ts";
-import { createBlame, patienceMs } from "./blame.ts";
+import { createBlame } from "./blame.ts";
 import { openCache } from "./cache.ts";
 import { cleanUp, closeVanished } from "./cleanup.ts";
 import { createDeferrals } from "./deferral.ts";
@@ -92,7 +92,7 @@ export async function runJobs(
       records,
       blame: createBlame({ maxAttempts, backoff }, failing.map(labelOf)),
       drain,
-      starts: createStarts({ maxRuns: options.maxRuns, patienceMs: patienceMs(backoff) }, drain),
+      starts: createStarts(drain, options.maxRuns),
       use: clientIn(cache, clientOptions),
       seen: new Map((await deferrals.messages()).map(({ queue, id, token }) => [
         labelOf({ queue, id }),

@@ -1,4 +1,4 @@
-/** Many `pre-commit` hooks forbid commits on the shared branch. A job that meets one commits on a branch of its own. */
+/** Many hooks forbid commits or pushes on the shared branch. A job that meets one commits on a branch of its own. */
 import fs from "node:fs";
 import { join } from "node:path";
 import { isAgentqError } from "../errors.ts";
@@ -10,7 +10,7 @@ import { configText } from "./source.ts";
 const HEADS = "refs/heads/";
 
 const isRefusal = (error: unknown): boolean =>
-  isAgentqError(error) && error.details?.hook === "pre-commit";
+  isAgentqError(error) && ["pre-commit", "pre-push"].includes(String(error.details?.hook));
 
 /** Returns the ref that HEAD has left, or null if it was on no shared branch. */
 function leaveSharedBranch(directory: string, name: string): string | null {

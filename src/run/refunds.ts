@@ -20,9 +20,8 @@ function refunded(record: JobRecord, { attempts, kept }: Refund): JobRecord {
   };
 }
 
-/** Gives the jobs of the streak their attempts, starts and edits back. A job that is at work gets them at a later call. */
-export function payRefunds({ blame, records, starts }: Run): void {
-  starts.giveBack(blame.takeIdleStarts());
+/** Gives the jobs of the streak their attempts and edits back. A job that is at work gets them at a later call. */
+export function payRefunds({ blame, records }: Run): void {
   quietly(() =>
     blame.settle((refund) => {
       const record = records.read(refund.job);

@@ -41,10 +41,12 @@ test("a second job that fails gives the first its attempts and edits back, once"
   assert.deepEqual([refunds(), refunds()], [[["a", 2, "half"]], []]);
 });
 
-test("jobs that fail together keep their edits, but not after a failure with new ones", () => {
+test("jobs that fail together keep their edits once a start does nothing, but not new ones", () => {
   const { fail, refunds } = night();
   assert.deepEqual([fail("a", "half"), fail("b", "more")], ["counted", "deferred"]);
-  assert.deepEqual(refunds(), [["a", 1, "half"], ["b", 0, "more"]]);
+  assert.deepEqual(refunds(), [["a", 1, undefined]]);
+  fail("c");
+  assert.deepEqual(refunds(), [["a", 0, "half"], ["b", 0, "more"]]);
   assert.deepEqual([fail("a", "junk"), refunds()], ["counted", []]);
   assert.equal(fail("b", "more"), "deferred");
 });
@@ -58,15 +60,6 @@ test("a lone job gets its edits back once a start does nothing, unless it is to 
   assert.deepEqual([fail("a"), refunds()], ["counted", []]);
   succeed("good");
   assert.deepEqual([fail("a", "junk"), fail("a"), refunds()], ["counted", "counted", []]);
-});
-
-test("a start is free if the program is at fault and no file has changed", () => {
-  const { fail, blame } = night();
-  const freed = [["a", "half"], ["a"], ["b"], ["c", "half"]].map(([id, edits]) => {
-    fail(id, edits);
-    return blame.takeIdleStarts();
-  });
-  assert.deepEqual(freed, [0, 0, 2, 0]);
 });
 
 test("jobs that fail before and after a success are to blame", () => {

@@ -99,12 +99,12 @@ for (const round of ["job", "repair"]) {
   });
 }
 
-scenario("jobs that fail last get a verdict within the cap, and keep their edits", async () => {
+scenario("jobs that fail last get a verdict, and keep their edits", async () => {
   const world = await night(`once $id && touch half-$id
     test $id = good -o -e $MARKS/lifted || { echo "Limit reached"; exit 1; }`);
   const ids = ["a", "b", "c", "d"];
   for (const id of ["good", ...ids]) await world.enqueue(id);
-  const jobs = await world.run(1, "--max-runs", "10", "--backoff", "0.02");
+  const jobs = await world.run(1, "--backoff", "0.02");
   write(world.marks, "lifted", "");
   for (const id of ids) {
     assert.equal(jobs[id].outcome, "dead-letter");
@@ -115,13 +115,13 @@ scenario("jobs that fail last get a verdict within the cap, and keep their edits
   assert.equal(world.files().filter((file) => file.startsWith("half-")).length, 5);
 });
 
-scenario("jobs at a limit are shown at once, and their starts are not spent", async () => {
+scenario("jobs at a limit are shown at once", async () => {
   const gate = makeGate();
   const world = await night(`test $id = good && { touch good; exit; }
     for n in 1 2 3; do once limit$n && { echo "Limit reached"; exit 1; }; done
     once gate && { ${gate.shell}; }; touch $id`);
   for (const id of ["good", "a", "b"]) await world.enqueue(id);
-  const worker = world.startRun("--max-runs", "4", "--backoff", "1");
+  const worker = world.startRun("--backoff", "1");
   await gate.reached();
   const why = "the agent fails on every job, .* UTC: exit status 1: Limit reached";
   const table = (await run(world.ada, ["run", "night", "--status"])).stdout;
@@ -131,6 +131,20 @@ scenario("jobs at a limit are shown at once, and their starts are not spent", as
   assert.match(problems[0].message, new RegExp(`waits: ${why}`));
   gate.open();
   assert.equal((await worker.done).status, 0);
+});
+
+scenario("the cap counts the starts that fail", async () => {
+  const world = await night("exit 1");
+  for (const id of ["a", "b", "c"]) await world.enqueue(id);
+  await world.run(1, "--max-runs", "4", "--backoff", "0.02");
+  assert.equal(world.runs().length, 4);
+});
+
+scenario("jobs that each fail once with edits start clean", async () => {
+  const world = await night("once $id && { touch half-$id; exit 1; }; touch $id");
+  for (const id of ["a", "b"]) await world.enqueue(id);
+  await world.run(0, "--backoff", "2");
+  assert.deepEqual(world.files(), ["a", "agentq.json", "b", "list"]);
 });
 
 scenario("a job that is interrupted goes on with its edits", async () => {

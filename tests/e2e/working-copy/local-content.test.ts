@@ -50,7 +50,9 @@ test("a bit that only the index has stops a commit, and otherwise the file's mod
     const [makeExecutable, keepPlain] = stopped.match(/(?<=run: ).*/g)!;
     await ada(`cd sub; ${keepPlain}; agentq submit -m One`);
     assert.equal(mode(), "100644");
-    await ada(`echo 2 > run; git add --chmod=+x run; cd sub; ${makeExecutable}; agentq submit -m Two`);
+    await ada(
+      `echo 2 > run; git add --chmod=+x run; cd sub; ${makeExecutable}; agentq submit -m Two`,
+    );
     assert.equal(mode(), "100755");
     const again = await ada("echo 3 > run; git add --chmod=-x run; agentq submit -m Three", 2);
     const [makePlain, keepExecutable] = again.match(/(?<=run: ).*/g)!;
