@@ -24,10 +24,11 @@ const exitIfFailed = (line: number): string =>
 /**
  * Takes what `head` leaves on descriptor 5, so that the first half of the pipeline runs to its end. After some seconds, it
  * reports a cut and closes the pipe. Nothing waits for it, because a daemon may keep the pipe open.
+ * A child that has just been forked still has the trap, and would lose a signal that can be caught.
  */
 const drain = (seconds: number): string =>
   "{ { cat <&5 & reader=$!; exec 5<&-; " +
-  `{ trap 'kill $!; exit' TERM; sleep ${seconds} & wait $! && echo cut >&6 && kill $reader; } & ` +
+  `{ trap 'kill -9 $!; exit' TERM; sleep ${seconds} 6>&- & wait $! && echo cut >&6 && kill $reader; } & ` +
   "wait $reader; kill $!; } >/dev/null 2>&1 7>&- & } 5<&0";
 
 const cutNotice = (seconds: number): string =>
