@@ -123,7 +123,7 @@ scenario("the programs in a copy of pnpm's packages lead to the worktree", async
 });
 
 scenario("nothing that an install writes can land, and the user's edits stay", async () => {
-  const { main } = project({
+  const { main, worktree } = project({
     files: { ".gitignore": "!kept.js\n", clean: "1", edited: "1" },
     script: "echo 2 | tee clean edited kept.js npm-shrinkwrap.json; mkdir gen; touch 'gen/a [b]'",
   });
@@ -133,9 +133,18 @@ scenario("nothing that an install writes can land, and the user's edits stay", a
   write(main.dir, "gen/own", "");
   assert.deepEqual([read(main, "clean"), read(main, "edited")], ["1", "mine"]);
   assert.equal(read(main, ".git/agentq-undone/edited"), "2\n");
+  const { error } = await runJson(main, ["commit", "-m", "Work"], 2);
+  assert.deepEqual(error.details.paths, ["kept.js", "gen/a [b]"]);
+  for (const path of error.details.paths) fs.rmSync(join(main.dir, path));
   await runJson(main, ["commit", "-m", "Work"]);
   assert.equal(git(main.dir, "show", "--format=", "--name-only"), "edited\ngen/own\nnew");
-  assert.equal(changes(main), "?? kept.js");
+
+  const clean = worktree();
+  await here(clean);
+  write(clean.dir, "gen/later", "");
+  await runJson(clean, ["commit", "-m", "More"]);
+  assert.equal(git(clean.dir, "show", "--format=", "--name-only"), "gen/later");
+  assert.equal(changes(clean), "?? kept.js");
 });
 
 scenario("a setup runs in the branch's sandbox, and keeps no link to a store", async () => {
@@ -152,12 +161,4 @@ scenario("a setup runs in the branch's sandbox, and keeps no link to a store", a
   fs.appendFileSync(join(main.dir, "deps/package"), "2");
   assert.deepEqual([read({ dir: store }, "package"), read(main, "deps/box")], ["1", "yes\n"]);
   assert.equal(changes(main).trim(), "M agentq.json");
-});
-
-scenario("a file that the install makes from the worktree's edits stops a commit", async () => {
-  const { main } = project({ script: "cp schema generated" });
-  write(main.dir, "schema", "1");
-  await here(main);
-  const { error } = await runJson(main, ["commit", "-m", "Add a schema"], 2);
-  assert.deepEqual(error.details.paths, ["generated"]);
 });

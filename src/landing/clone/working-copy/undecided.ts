@@ -70,7 +70,7 @@ function questionsOn(
     ],
   }, {
     paths: unignored,
-    problem: `An ignore rule no longer covers ${listPaths(unignored)}, which may hold new work.`,
+    problem: `No ignore rule covers ${listPaths(unignored)}, which may hold new work.`,
     answers: [
       IGNORE,
       // A folder would also add the untouched files beside these.

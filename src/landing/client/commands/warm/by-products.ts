@@ -70,7 +70,7 @@ export function excludeFromCommits(clone: Repository, paths: readonly string[], 
     fs.mkdirSync(dirname(file), { recursive: true });
     fs.appendFileSync(file, `\n${rules.join("")}`, "latin1");
     // An exception in a .gitignore overrides that file.
-    noteUnignored(clone.gitDir, exposedAmong(exposed).flatMap(filesBelow));
+    noteUnignored(clone.gitDir, exposedAmong(exposed).flatMap(filesBelow), files);
   });
   warn(
     isWritten
