@@ -10,7 +10,7 @@ scenario(
   async () => {
     const world = await night(`case $id:$round in
     api:job) echo xml > api; touch broken ;;
-    api:repair) case $text in *"agentq "[a-z]*) ;; *"verify command failed"*"Return JSON"*) rm broken; echo json > api ;; esac ;;
+    api:repair) case $text in *"agentq reopen"*) ;; *"verify command failed"*"Return JSON"*) rm broken; echo json > api ;; esac ;;
     page:job) cp api page ;;
     hopeless:*) date +%N >> broken ;;
   esac`);

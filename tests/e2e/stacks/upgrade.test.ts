@@ -16,7 +16,7 @@ test("a refused task is asked about, and one that was discarded does not come ba
     await ada(`save Refused refused; ${old} submit --verify-cmd false`, 1);
     assert.match(
       await ada("save Next next; agentq submit", 1),
-      /t1 "Refused" was refused as ticket 1/,
+      /task 1 "Refused" was refused/,
     );
     assert.equal(
       await ada("git for-each-ref --format='%(subject)' refs/agentq-tasks"),
