@@ -54,12 +54,8 @@ test("a bit that only the index has stops a commit, and otherwise the file's mod
       `echo 2 > run; git add --chmod=+x run; cd sub; ${makeExecutable}; agentq submit -m Two`,
     );
     assert.equal(mode(), "100755");
-    const again = await ada("echo 3 > run; git add --chmod=-x run; agentq submit -m Three", 2);
-    const [makePlain, keepExecutable] = again.match(/(?<=run: ).*/g)!;
-    await ada(`${keepExecutable}; agentq submit -m Three`);
+    await ada("echo 3 > run; git add --chmod=-x run; agentq submit -m Three; test -x run");
     assert.equal(mode(), "100755");
-    await ada(`git add --chmod=-x run; ${makePlain}; agentq submit -m Four`);
-    assert.equal(mode(), "100644");
   }));
 
 test("a file that lost its ignore rule stays local until it changes, and then stops a commit", () =>

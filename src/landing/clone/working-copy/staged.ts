@@ -8,8 +8,6 @@ export interface Contradictions {
   readonly removals: readonly string[];
   /** The files that are executable in the index, but neither in HEAD nor in the work tree. */
   readonly executables: readonly string[];
-  /** The files that are executable in HEAD and in the work tree, but not in the index. */
-  readonly plainFiles: readonly string[];
 }
 
 /**
@@ -24,7 +22,6 @@ export function findContradictions(
   const oldModes = new Map(staged.map(({ before }) => [before?.oid, before?.mode]));
   const removals: string[] = [];
   const executables: string[] = [];
-  const plainFiles: string[] = [];
   for (const { path, mode } of work) {
     const change = changes.get(path);
     if (change === undefined) continue;
@@ -34,9 +31,7 @@ export function findContradictions(
       // A moved file brings its mode along.
       const oldMode = before?.mode ?? oldModes.get(after.oid);
       if (oldMode !== MODE.executable) executables.push(path);
-    } else if (after.mode === MODE.file && mode === MODE.executable && before?.mode === mode) {
-      plainFiles.push(path);
     }
   }
-  return { removals, executables, plainFiles };
+  return { removals, executables };
 }

@@ -17,7 +17,6 @@ export interface Undecided extends Contradictions {
 export const NOTHING_UNDECIDED: Undecided = {
   removals: [],
   executables: [],
-  plainFiles: [],
   unignored: [],
   unreadable: [],
 };
@@ -43,10 +42,9 @@ export function refuseUndecided(workTree: string, undecided: Undecided): void {
 
 function questionsOn(
   workTree: string,
-  { removals, executables, plainFiles, unignored, unreadable }: Undecided,
+  { removals, executables, unignored, unreadable }: Undecided,
 ): Question[] {
-  const files = (paths: readonly string[]): string =>
-    paths.map((path) => shellPath(`${byteString(workTree)}/${path}`)).join(" ");
+  const files = executables.map((path) => shellPath(`${byteString(workTree)}/${path}`));
   return [{
     paths: removals,
     problem: `The removal of ${listPaths(removals)} is staged, but a file is at that path.`,
@@ -58,15 +56,8 @@ function questionsOn(
     paths: executables,
     problem: `An executable bit is staged for ${listPaths(executables)}, but the file lacks it.`,
     answers: [
-      `If it should be executable, run: chmod +x ${files(executables)}`,
+      `If it should be executable, run: chmod +x ${files.join(" ")}`,
       `If it should not, run: ${gitAdd(executables)}`,
-    ],
-  }, {
-    paths: plainFiles,
-    problem: `The index lacks the executable bit of ${listPaths(plainFiles)}, but the file has it.`,
-    answers: [
-      `If it should lose the bit, run: chmod -x ${files(plainFiles)}`,
-      `If it should keep it, run: ${gitAdd(plainFiles)}`,
     ],
   }, {
     paths: unignored,
