@@ -7,8 +7,8 @@
  * - A job that has failed before another succeeded is a suspect, and no witness against the program.
  * - A program at its limit does no work, so a repeated failure with new edits is the job's.
  *
- * An agent goes on with the edits of a failed start only once a start has failed without changing a file: any start if
- * the program is at fault, and otherwise one of that job, unless it is a suspect. That holds for a dead letter too.
+ * An agent goes on with the edits of a failed start only if the program is at fault, and a start has failed without
+ * changing a file. That holds for the retry of a dead letter too.
  */
 import { type Backoff, backoffMs } from "../queuefs/backoff.ts";
 import type { JobName, JobRecord } from "./records.ts";
@@ -56,8 +56,6 @@ interface Entry {
   readonly work: string | undefined;
   /** The job's first failure in the streak, or one without new work. */
   readonly isExcusable: boolean;
-  /** The start has changed no file. */
-  readonly isIdle: boolean;
   attempts: number;
   kept: KeptStart | null;
 }
@@ -97,8 +95,7 @@ export function createBlame(
 
   function keepsEdits(label: string): boolean {
     const entry = streak.get(label);
-    if (!entry?.kept || !hasStalled) return false;
-    return isProgramAtFault() ? entry.isExcusable : entry.isIdle && !suspects.has(label);
+    return Boolean(entry?.kept && entry.isExcusable && hasStalled && isProgramAtFault());
   }
 
   return {
@@ -126,7 +123,7 @@ export function createBlame(
       const failures = (last?.failures ?? 0) + 1;
       const entry: Entry = {
         job: { queue: job.queue, id: job.id, name: job.name },
-        ...{ failures, isExcusable, isIdle, work: after, attempts: last?.attempts ?? 0 },
+        ...{ failures, isExcusable, work: after, attempts: last?.attempts ?? 0 },
         kept: kept ?? last?.kept ?? null,
       };
       streak.set(labelOf(job), entry);

@@ -27,7 +27,7 @@ export interface RunEvent extends Omit<ProgressEvent, "kind"> {
 export interface RunOptions extends Settings {
   /** How often a job's refusal goes back to the agent. Defaults to 2. */
   readonly repairs?: number | undefined;
-  /** Ends the run after this many starts of the agent, repairs included. Those that a usage limit refuses are free. */
+  /** Ends the run after this many starts of the agent, repairs included. */
   readonly maxRuns?: number | undefined;
   readonly worker?: Omit<WorkerOptions, "create">;
   /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. */

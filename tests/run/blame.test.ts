@@ -51,15 +51,12 @@ test("jobs that fail together keep their edits once a start does nothing, but no
   assert.equal(fail("b", "more"), "deferred");
 });
 
-test("a lone job gets its edits back once a start does nothing, unless it is to blame", () => {
-  const { succeed, fail, refunds, blame } = night();
-  assert.deepEqual([fail("a", "half"), refunds()], ["counted", []]);
-  assert.deepEqual([fail("a"), refunds()], ["counted", [["a", 0, "half"]]]);
-  fail("a", "more");
+test("neither a lone job nor one that is to blame goes on with its edits", () => {
+  const { fail, refunds, blame } = night();
+  assert.deepEqual([fail("a", "half"), fail("a"), refunds()], ["counted", "counted", []]);
   blame.convict("q a");
-  assert.deepEqual([fail("a"), refunds()], ["counted", []]);
-  succeed("good");
-  assert.deepEqual([fail("a", "junk"), fail("a"), refunds()], ["counted", "counted", []]);
+  fail("b");
+  assert.deepEqual(refunds(), [["a", 2, undefined]]);
 });
 
 test("jobs that fail before and after a success are to blame", () => {

@@ -81,11 +81,13 @@ scenario("the attempt after a failure begins clean, with a patch of the failed o
 });
 
 for (const round of ["job", "repair"]) {
-  scenario(`a lone ${round} dies at a limit, and its retry goes on with its edits`, async () => {
+  scenario(`a lone ${round} dies at a limit, and its retry can reuse its edits`, async () => {
     const world = await night(
       `test $round = job && test ${round} = repair -a $id = a && { touch broken; exit; }
       once edited && touch early
-      test -e $MARKS/lifted || { echo "Limit reached"; exit 1; }; rm -f broken; touch $id`,
+      test -e $MARKS/lifted || { echo "Limit reached"; exit 1; }
+      test $id = b || { test ! -e early && PATH=/usr/bin git apply .agentq-earlier.patch; } || exit 65
+      rm -f broken; touch $id`,
     );
     await world.enqueue("a");
     if (round === "job") await world.enqueue("b", "Do b\nAfter: a");
