@@ -46,6 +46,12 @@ export function promptOf(
   return `${job}${job.endsWith("\n") ? "" : "\n"}\n${lines.join("")}`;
 }
 
+/** The steps after a failed check are not the agent's. Those after a finding say how to accept it. */
+const reportOf = (result: ResultDocument): string =>
+  result.reason === REASONS.verify || result.reason === REASONS.timeout
+    ? splitReport(result).body
+    : result.report.trimEnd();
+
 /** @param request the words of a reviewer who has asked for changes */
 export function afterRefusal(
   { conflicts }: TaskDocument,
@@ -60,7 +66,7 @@ export function afterRefusal(
       ? `The change for this job has not landed: ${result?.reason ?? "it was withdrawn"}.`
       : `The change for this job has not landed, because it was sent back.\n${request}`,
     ...describeMeanwhile(result?.changedMeanwhile),
-    ...result && !UNINFORMATIVE.includes(result.reason) ? [splitReport(result).body] : [],
+    ...result && !UNINFORMATIVE.includes(result.reason) ? [reportOf(result)] : [],
     ...lines.length > 0 ? ["Resolve these conflicts with the branch:", ...lines] : [],
     "This directory has the change. Repair it.",
   ].join("\n");

@@ -94,15 +94,15 @@ const editedIn = (clone: Repository): string[] =>
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
- * @param hasCommits whether HEAD has work that the branch lacks
+ * @param isUnattended the worktree has work, and nobody can answer a question. Such new files are then removed.
  * @returns a function that returns the new untracked paths
  */
 export function watchByProducts(
   clone: Repository,
-  { cache, locks, hasCommits }: {
+  { cache, locks, isUnattended }: {
     readonly cache: readonly string[];
     readonly locks: readonly string[];
-    readonly hasCommits: boolean;
+    readonly isUnattended: boolean;
   },
   warn: Warn,
 ): () => string[] {
@@ -162,9 +162,10 @@ export function watchByProducts(
     const isCache = pathMatcher(cache);
     const isPlainFile = (path: string): boolean =>
       !files.isDirectory(path) && !isCache(path) && !isIgnored(pathText(path));
-    const hasWork = hasCommits || edits.size > 0 || [...before].some(isPlainFile);
+    const hasWork = isUnattended || edits.size > 0 || [...before].some(isPlainFile);
     const undecided = hasWork ? paths.filter(isPlainFile) : [];
-    if (undecided.length > 0) {
+    if (isUnattended) undecided.forEach((path) => files.remove(path));
+    else if (undecided.length > 0) {
       noteUnignored(clone.gitDir, undecided);
       warn(`the install has created ${listPaths(undecided)}. Ignore, delete or add that`);
     }

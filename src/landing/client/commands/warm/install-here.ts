@@ -45,8 +45,8 @@ export interface HereOptions {
   readonly state: string | null;
   readonly url: string | null;
   readonly signal: AbortSignal;
-  /** HEAD is known to have work that the branch lacks. */
-  readonly hasCommits?: boolean;
+  /** See `watchByProducts`. */
+  readonly isUnattended?: boolean;
   /** Changes to the commands' environment. */
   readonly env?: Env;
   readonly onOutput?: OnOutput;
@@ -173,7 +173,11 @@ async function runSteps(
   const locks = installs.flatMap(locksOf).map(byteString);
   const tidy = watchByProducts(
     clone,
-    { cache: [...USUAL_FOLDERS, ...cache ?? []], locks, hasCommits: options.hasCommits ?? false },
+    {
+      cache: [...USUAL_FOLDERS, ...cache ?? []],
+      locks,
+      isUnattended: options.isUnattended ?? false,
+    },
     options.warn,
   );
   let isCopied = false;
