@@ -1,7 +1,6 @@
 /**
  * The part of rule 5 that looks at single files: one goes back to exactly what it was before several landings, as when
  * a tool writes its outdated copy. Taking back one landing's change of a file is ordinary work.
- * Only the submitter's clone applies it, because a worktree that has made one of those changes has no outdated copy.
  */
 import { shellPath } from "../../git/paths/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
@@ -13,6 +12,9 @@ import { type Finding, findingId, type GateContext } from "./finding.ts";
 import { lossesIn } from "./losses.ts";
 import { isMoved } from "./merges.ts";
 import type { RecordedLanding } from "./undone.ts";
+
+/** A submitter's clone can name the finding beforehand. */
+export const oldCopyId = (path: string, blob: Oid): string => findingId([path, blob], []);
 
 /**
  * @param change what the candidate does to a file of the tip
@@ -50,7 +52,7 @@ export function findOldCopy(
   const [from, to] = [moves[oldest]!.tip, moves[0]!.landed].map((oid) => oid.slice(0, 12));
   return [{
     rule: 5,
-    id: findingId([path, proposed.oid], []),
+    id: oldCopyId(path, proposed.oid),
     paths: [path],
     summary:
       "the candidate has an old copy of this file, without the changes of several landings up to",

@@ -13,7 +13,7 @@ import { addedLines } from "./files.ts";
 import { type Finding, type GateContext, keyOf } from "./finding.ts";
 import type { Loss, MergedFile } from "./losses.ts";
 import { emptyReview, remerge, reviewMerge } from "./merges.ts";
-import { type CloneFacts, findUndone, NO_CLONE_FACTS } from "./undone.ts";
+import { findUndone, type Reset } from "./undone.ts";
 import { createContext, type GateRequest, type GateVerdict, verdictOn } from "./verdict.ts";
 
 /** `source`, which has one parent, was applied to `onto`. */
@@ -37,14 +37,14 @@ export interface Rebase {
 }
 
 /**
- * Checks whether the candidate lacks changes of the branch that `rebases`, a reset or an old copy dropped. It applies no other rule.
+ * Checks whether the candidate lacks changes of the branch that `rebases` or `resets` dropped. It applies no other rule.
  * @throws `object-missing`
  */
 export function checkRebases(
   db: CommitReader,
   request: GateRequest & { readonly onlyWarns?: boolean },
   rebases: readonly Rebase[],
-  facts: CloneFacts = NO_CLONE_FACTS,
+  resets: readonly Reset[] = [],
 ): GateVerdict {
   if (request.mode === "off") return { ok: true };
   const context = createContext(db, request);
@@ -65,7 +65,7 @@ export function checkRebases(
     const resolved = { commit: result, tree: graph.tree(result), latest, counts, noun: "rebase" };
     atOnce(reviewMerge(context, review, merged, resolved));
   }
-  const findings = [...review.findings, ...undoneInClone(context, request, facts)]
+  const findings = [...review.findings, ...lostInResets(context, request, resets)]
     .map((one) => ({ ...one, isWarning: request.onlyWarns }));
   const verdict = verdictOn(context, request, [request.candidate], findings, () => true);
   if (!verdict.ok) return verdict;
@@ -73,24 +73,24 @@ export function checkRebases(
   return verdict;
 }
 
-/** The findings of rule 5, if a lander would let one of them pass because it lacks the clone's facts. */
-function undoneInClone(
+/** The findings of rule 5, if a lander would let one of them pass because it cannot know of the reset. */
+function lostInResets(
   context: GateContext,
-  { tip, candidate, landings }: GateRequest,
-  facts: CloneFacts,
+  { tip, candidate }: GateRequest,
+  resets: readonly Reset[],
 ): Finding[] {
   const { db, graph } = context;
-  if (facts.resets.length + facts.rewound.length === 0) return [];
+  if (resets.length === 0) return [];
   const [fork] = mergeBases(graph, tip, candidate);
   if (fork === undefined) return [];
   const commits = commitsBetween(db, fork, candidate);
   const tree = graph.tree(candidate);
-  const refusedWith = (known: CloneFacts): Finding[] =>
-    atOnce(findUndone(context, emptyReview(), fork, tree, commits, landings, known))
+  const refusedWith = (known: readonly Reset[]): Finding[] =>
+    atOnce(findUndone(context, emptyReview(), fork, tree, commits, [], known))
       .filter(({ isWarning }) => !isWarning);
-  const findings = refusedWith(facts);
+  const findings = refusedWith(resets);
   if (findings.length === 0) return [];
-  const byLander = new Set(refusedWith(NO_CLONE_FACTS).map(({ id }) => id));
+  const byLander = new Set(refusedWith([]).map(({ id }) => id));
   return findings.every(({ id }) => byLander.has(id)) ? [] : findings;
 }
 

@@ -77,14 +77,15 @@ test("a file that the task set aside ignores stays local, however it changes", (
     assert.ok(files().includes("one") && !files().includes("dev.log"));
   }));
 
-test("an old copy from another worktree stops a submit", () =>
+test("an old copy in a new, shallow clone is refused", () =>
   withWorld(async ({ ada, ben }) => {
     await ada("save Start list; git push");
     await ben("git pull -q");
     for (const name of ["one", "two"]) {
       await ben(`echo ${name} | tee ${name} >> list; agentq submit -m ${name}`);
     }
-    const copy = "git fetch -q; git worktree add -q ../new origin/main; cp list ../new; cd ../new";
+    const copy = `git clone -q --depth 1 -c user.name=Ada -c user.email=ada@example.com \\
+      $(git remote get-url origin) ~/new; cp list ~/new; cd ~/new`;
     assert.match(await ada(`${copy}; save Help help; agentq submit`, 1), /old copy/);
   }));
 
@@ -99,7 +100,7 @@ test("leftovers stop a submit until they are deleted or scrubbed", () =>
     assert.deepEqual(files(), ["one", "two"]);
   }));
 
-test("an old copy of a file stops a submit, but not in the worktree that made the changes", () =>
+test("an old copy of a file is refused, but not from the worktree that made the changes", () =>
   withWorld(async ({ ada, ben, origin }) => {
     await ada("save Start list; git push");
     await ben("git pull -q");

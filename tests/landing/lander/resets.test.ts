@@ -6,7 +6,7 @@ import { commitsBetween } from "../../../src/git/history/history.ts";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { amendedVersions } from "../../../src/landing/integrate/provenance/later-versions.ts";
 import { resetsOntoNewerTip } from "../../../src/landing/integrate/provenance/resets.ts";
-import { rewoundFiles } from "../../../src/landing/integrate/provenance/rewound-files.ts";
+import { ownRewinds } from "../../../src/landing/integrate/provenance/own-rewinds.ts";
 import { checkRebases } from "../../../src/merge/gate/rebases.ts";
 import { gitEnv, makeRepo } from "../../helpers/git.ts";
 
@@ -28,10 +28,7 @@ function cloneAfter(landing, script) {
 
 function judge(landing, script) {
   const { clone, ...request } = cloneAfter(landing, script);
-  return checkRebases(clone.objects, request, [], {
-    resets: resetsOntoNewerTip(clone),
-    rewound: [],
-  });
+  return checkRebases(clone.objects, request, [], resetsOntoNewerTip(clone));
 }
 
 const OWN = "edit 's/limit .*/limit 30/'";
@@ -77,16 +74,16 @@ test("the deletion of a landing's only file passes after a hard reset", () =>
     ok: true,
   }));
 
-test("a file is rewound only if the worktree has made none of the changes since", () => {
+test("a rewind is its own only if the worktree has made one of the changes since", () => {
   const rewound = (script) => {
     const { clone, tip: upstream, candidate } = cloneAfter(
       "echo one >> app; save One; echo two >> app",
       `${script}; git reset --hard main; git checkout main~2 app; save`,
     );
-    return rewoundFiles(clone, [candidate], { candidate, upstream });
+    return ownRewinds(clone, [candidate], { candidate, upstream }).map(([path]) => path);
   };
-  assert.deepEqual(rewound("true"), []);
-  assert.deepEqual(rewound("rm .git/logs/HEAD"), ["app"]);
+  assert.deepEqual(rewound("true"), ["app"]);
+  assert.deepEqual(rewound("rm .git/logs/HEAD"), []);
 });
 
 const RECOMMITS = {

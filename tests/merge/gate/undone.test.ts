@@ -2,7 +2,6 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import type { GateRequest } from "../../../src/merge/gate.ts";
-import { checkRebases } from "../../../src/merge/gate/rebases.ts";
 import { diffIn, type Files, history, idsIn, numbered, padded, refusal } from "./history.ts";
 
 /** Judges one commit on top of a branch with these trees. In its message, `$N` is the id of commit N. */
@@ -88,16 +87,11 @@ test("a candidate that only undoes a landing passes with a warning", () => {
 });
 
 /** Each landing also adds a file that stays, so none is undone as a whole. */
-function judgeOldCopy(path: string, versions: string[], { reverts = 0, own = "own\n" } = {}) {
-  const { db, commit } = history();
-  const ids: string[] = [];
-  const files: Files = {};
-  for (const [i, text] of versions.entries()) {
-    ids.push(commit(Object.assign(files, { [`other${i}`]: "x\n", [path]: text }), ids.slice(-1)));
-  }
-  const message = reverts ? reverting(ids[reverts]!) : "work";
-  const candidate = commit({ ...files, [path]: versions[0]!, own }, ids.slice(-1), message);
-  return checkRebases(db, { tip: ids.at(-1)!, candidate }, [], { resets: [], rewound: [path] });
+function judgeOldCopy(path: string, versions: string[], message?: string, own = "own\n") {
+  const others = (count: number) =>
+    Object.fromEntries(Array.from({ length: count }, (_, i) => [`other${i}`, "x\n"]));
+  const trees = versions.map((text, i) => ({ ...others(i), [path]: text }));
+  return judgeOn(trees, { ...trees.at(-1), [path]: versions[0]!, own }, message);
 }
 
 test("a file that goes back before several landings is refused", () => {
@@ -105,7 +99,7 @@ test("a file that goes back before several landings is refused", () => {
   const verdict = judgeOldCopy("f", versions);
   assert.deepEqual(diffIn(verdict), ["-b", "-c"]);
   assert.match(refusal(verdict).report, /run `git diff --binary \w+ \w+ -- f \| git apply --3way`/);
-  assert.deepEqual(judgeOldCopy("f", versions, { reverts: 2 }), { ok: true });
+  assert.deepEqual(judgeOldCopy("f", versions, reverting("$2")), { ok: true });
   assert.deepEqual(judgeOldCopy("yarn.lock", versions), { ok: true });
   assert.deepEqual(judgeOldCopy("f", versions.slice(0, 2)), { ok: true });
   assert.deepEqual(judgeOldCopy("f", ["limit 5\n", "limit 60\n", "limit 90\n"]), { ok: true });
@@ -113,8 +107,8 @@ test("a file that goes back before several landings is refused", () => {
 
 test("a file may go back before several landings if their lines move to another", () => {
   const versions = ["nothing yet\n", "add login\n", "add login\nadd cart\n"];
-  assert.deepEqual(judgeOldCopy("notes", versions, { own: versions[2] }), { ok: true });
-  refusal(judgeOldCopy("notes", versions, { own: versions[1] }));
+  assert.deepEqual(judgeOldCopy("notes", versions, undefined, versions[2]), { ok: true });
+  refusal(judgeOldCopy("notes", versions, undefined, versions[1]));
 });
 
 test("a recorded landing is protected behind the second parent of a merge", () => {

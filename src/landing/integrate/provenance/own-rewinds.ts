@@ -1,4 +1,4 @@
-/** Finds the files of which a worktree may have committed an outdated copy. The gate decides: see merge/gate/old-copies.ts. */
+/** Finds the files that only look like outdated copies to the gate. See merge/gate/old-copies.ts. */
 import { orElse } from "../../../errors.ts";
 import { mergeBases } from "../../../git/history/history.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
@@ -9,17 +9,20 @@ import { isMadeBy, readMoves } from "./moves.ts";
 
 /** How many first parents of the branch are searched. */
 const RECENT_COMMITS = 20;
+/** A ticket names no more than this. */
+const MAX_REWINDS = 100;
 
 /**
  * The files that `commits` change, and that `candidate` has as they were before several recent changes of the branch.
- * A worktree that has made one of those changes had the newer file, so its copy is not outdated.
- * A partial clone may lack the trees to tell.
+ * They count only if the worktree has made one of those changes, and so had the newer file.
+ * A shallow or partial clone may lack the history to tell.
+ * @returns their paths and blobs
  */
-export function rewoundFiles(
+export function ownRewinds(
   clone: Repository,
   commits: readonly Oid[],
   { candidate, upstream }: { readonly candidate: Oid; readonly upstream: Oid },
-): string[] {
+): [path: string, blob: Oid][] {
   const { objects } = clone;
   const trees = treePaths(objects);
 
@@ -30,7 +33,7 @@ export function rewoundFiles(
     const age = history.findIndex((commit) => fileAt(commit).oid === proposed.oid);
     const changes = history.slice(0, Math.max(age, 0))
       .filter((commit, i) => fileAt(commit).oid !== fileAt(history[i + 1]!).oid);
-    return changes.length > 1 && !changes.some((commit) => wasMadeIn(clone, commit));
+    return changes.length > 1 && changes.some((commit) => wasMadeIn(clone, commit));
   }
 
   return orElse([], () => {
@@ -38,7 +41,9 @@ export function rewoundFiles(
     const [fork] = paths.size > 0 ? mergeBases(objects, upstream, candidate) : [];
     if (fork === undefined) return [];
     const history = firstParentsFrom(clone, fork);
-    return [...paths].filter((path) => isRewound(path, history));
+    const { tree } = summaryOf(objects, candidate);
+    return [...paths].filter((path) => isRewound(path, history)).slice(0, MAX_REWINDS)
+      .map((path): [string, Oid] => [path, trees.at(tree, path).oid]);
   }, "object-missing");
 }
 
