@@ -7,7 +7,7 @@ import { treePaths } from "../../../merge/tree-paths.ts";
 import { hasCommit, listedPathsOf, parentsOf, summaryOf } from "./commits.ts";
 import { isMadeBy, readMoves } from "./moves.ts";
 
-/** How many first parents of the branch are searched. */
+/** How many earlier positions of HEAD, and how many first parents of the branch, are searched. */
 const RECENT_COMMITS = 20;
 /** A ticket names no more than this. */
 const MAX_REWINDS = 100;
@@ -26,6 +26,16 @@ export function ownRewinds(
   const { objects } = clone;
   const trees = treePaths(objects);
 
+  const blobAt = (commit: Oid, path: string): Oid =>
+    trees.at(summaryOf(objects, commit).tree, path).oid;
+  const positions = new Set(
+    readMoves(clone).slice(0, RECENT_COMMITS).flatMap(({ old }) =>
+      old !== null && !commits.includes(old) && hasCommit(objects, old) ? old : []
+    ),
+  );
+  const wasCheckedOut = (path: string): boolean =>
+    [...positions].some((commit) => blobAt(commit, path) === blobAt(candidate, path));
+
   function isRewound(path: string, history: readonly Oid[]): boolean {
     const fileAt = (commit: Oid) => trees.at(summaryOf(objects, commit).tree, path);
     const proposed = fileAt(candidate);
@@ -37,12 +47,14 @@ export function ownRewinds(
   }
 
   return orElse([], () => {
-    const paths = new Set(commits.flatMap((commit) => listedPathsOf(objects, commit)));
-    const [fork] = paths.size > 0 ? mergeBases(objects, upstream, candidate) : [];
+    const changed = new Set(commits.flatMap((commit) => listedPathsOf(objects, commit)));
+    // Nearly every submit ends here, without reading the branch's history.
+    const paths = [...changed].filter(wasCheckedOut);
+    const [fork] = paths.length > 0 ? mergeBases(objects, upstream, candidate) : [];
     if (fork === undefined) return [];
     const history = firstParentsFrom(clone, fork);
     const { tree } = summaryOf(objects, candidate);
-    return [...paths].filter((path) => isRewound(path, history)).slice(0, MAX_REWINDS)
+    return paths.filter((path) => isRewound(path, history)).slice(0, MAX_REWINDS)
       .map((path): [string, Oid] => [path, trees.at(tree, path).oid]);
   }, "object-missing");
 }
