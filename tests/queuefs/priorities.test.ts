@@ -118,7 +118,7 @@ test("a worker with one name reports no queue", async () => {
     ["signal", "stopping", "renew", "permit", "attempt"],
     { type: "acked", id: "a" },
   ]);
-  assert.deepEqual(Object.keys(worker), ["owner", "metrics", "held", "done", "stop"]);
+  assert.deepEqual(Object.keys(worker), ["owner", "metrics", "held", "done", "drain", "stop"]);
 });
 
 test("a worker creates its queues, and refuses a bad list or streak", async () => {

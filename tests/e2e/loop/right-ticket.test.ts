@@ -36,13 +36,10 @@ scenario("wait and show follow this clone's ticket to its branch, and cancel ask
 });
 
 scenario(
-  "submit asks for --branch once about HEAD's upstream, and always if that has a queue",
+  "submit asks for --branch if HEAD's upstream has a queue",
   async () => {
     const { origin, ada, ben } = setUp();
     git(ada.dir, "checkout", "-q", "feat/next");
-    agentCommit(ada, { first: "a\n" });
-    await runJson(ada, ["submit"], 64);
-    await runJson(ada, ["submit", "--branch", "main"]);
     const first = agentCommit(ada, { a: "a\n" });
     await runJson(ada, ["submit"]);
     assert.equal(tipOf(origin), first);
