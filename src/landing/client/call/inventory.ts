@@ -1,5 +1,6 @@
 /** Gives a call its view of the worktree, from which clone/inventory/ reads the facts. */
 import { spell } from "../../../advice/spell.ts";
+import { orElse } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { onDemand } from "../../../platform/on-demand.ts";
 import { reopenedIn } from "../../clone/inventory/continued.ts";
@@ -36,7 +37,8 @@ function lastSeenUsual(context: Context): string | null {
   if (named) return named;
   const known = lastSeenHead(clone, context.remote);
   // After a rename, `git fetch --prune` leaves it pointing to nothing.
-  return known && clone.refs.get(`refs/remotes/${context.remote}/${known}`) ? known : null;
+  const ref = `refs/remotes/${context.remote}/${known}`;
+  return known && orElse(null, () => clone.refs.get(ref), "repository-corrupt") ? known : null;
 }
 
 /** The branch that a command means in this clone if nothing names one. */

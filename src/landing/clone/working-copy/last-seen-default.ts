@@ -81,7 +81,9 @@ export function trackedSetting(
   branch: string,
 ): BranchSetting | undefined {
   const ref = `refs/remotes/${remote}/${branch}`;
-  return isRefName(ref) ? settingInClone(clone, clone.refs.get(ref)) : undefined;
+  return isRefName(ref)
+    ? settingInClone(clone, orElse(null, () => clone.refs.get(ref), "repository-corrupt"))
+    : undefined;
 }
 
 /** A bare or sparse clone has the file only in HEAD. */
