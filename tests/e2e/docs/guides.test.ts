@@ -194,7 +194,9 @@ projectStory(
     await ada("echo login > login.txt; agentq submit -m Login --key job-1 --no-wait");
     await ben(next());
     assert.deepEqual(lines(), ["login"]);
-    await ben.keepRunning(next(), (printed) => printed(/^job-1 landed\n$/));
+    // The line of progress goes to stderr, and may come before or after the line from jq.
+    const streamed = /^(waiting for .*\n)?job-1 landed\n(waiting for .*\n)?$/;
+    await ben.keepRunning(next(), (printed) => printed(streamed));
 
     for (const program of ["notify-send", "curl"]) ben.install(program, 'echo "$@"');
     const notices = [
