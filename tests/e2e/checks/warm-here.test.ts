@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { REQUIRES } from "../../../src/landing/settings/branch-config.ts";
 import { warmDocument } from "../../../src/landing/setup/init/schemas.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
-import { makeAgent, run, runJson, toolPath } from "../harness/agent.ts";
+import { agentCommit, makeAgent, run, runJson, toolPath } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 
@@ -127,6 +127,7 @@ scenario("nothing that an install writes can land, and the user's edits stay", a
     files: { ".gitignore": "!kept.js\n", clean: "1", edited: "1" },
     script: "echo 2 | tee clean edited kept.js npm-shrinkwrap.json; mkdir gen; touch 'gen/a [b]'",
   });
+  const clean = worktree();
   write(main.dir, "edited", "mine");
   write(main.dir, "new", "");
   await here(main);
@@ -139,7 +140,6 @@ scenario("nothing that an install writes can land, and the user's edits stay", a
   await runJson(main, ["commit", "-m", "Work"]);
   assert.equal(git(main.dir, "show", "--format=", "--name-only"), "edited\ngen/own\nnew");
 
-  const clean = worktree();
   await here(clean);
   write(clean.dir, "gen/later", "");
   await runJson(clean, ["commit", "-m", "More"]);
@@ -161,4 +161,12 @@ scenario("a setup runs in the branch's sandbox, and keeps no link to a store", a
   fs.appendFileSync(join(main.dir, "deps/package"), "2");
   assert.deepEqual([read({ dir: store }, "package"), read(main, "deps/box")], ["1", "yes\n"]);
   assert.equal(changes(main).trim(), "M agentq.json");
+});
+
+scenario("a file that the install makes from a commit of the worktree stops the next", async () => {
+  const { main } = project({ script: "cp schema generated" });
+  agentCommit(main, { schema: "1" });
+  await here(main);
+  const { error } = await runJson(main, ["submit", "-m", "Add a schema"], 2);
+  assert.deepEqual(error.details.paths, ["generated"]);
 });

@@ -23,6 +23,9 @@ import { pathMatcher } from "../../../settings/path-patterns.ts";
 
 type Warn = (text: string) => void;
 
+/** HEAD has commits of its own, or a job has edits and nobody who could answer a question. */
+export type KnownWork = "committed" | "unattended";
+
 /** A new folder with more files than this gets one rule. In a smaller one, the user's later files must still count. */
 const MAX_RULES = 100;
 const UNDONE = "agentq-undone";
@@ -94,15 +97,15 @@ const editedIn = (clone: Repository): string[] =>
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
- * @param isUnattended the worktree has work, and nobody can answer a question. Such new files are then removed.
+ * @param work what the caller knows of work that the branch lacks. Beside `unattended` work, such new files are removed.
  * @returns a function that returns the new untracked paths
  */
 export function watchByProducts(
   clone: Repository,
-  { cache, locks, isUnattended }: {
+  { cache, locks, work }: {
     readonly cache: readonly string[];
     readonly locks: readonly string[];
-    readonly isUnattended: boolean;
+    readonly work: KnownWork | undefined;
   },
   warn: Warn,
 ): () => string[] {
@@ -162,9 +165,9 @@ export function watchByProducts(
     const isCache = pathMatcher(cache);
     const isPlainFile = (path: string): boolean =>
       !files.isDirectory(path) && !isCache(path) && !isIgnored(pathText(path));
-    const hasWork = isUnattended || edits.size > 0 || [...before].some(isPlainFile);
+    const hasWork = work !== undefined || edits.size > 0 || [...before].some(isPlainFile);
     const undecided = hasWork ? paths.filter(isPlainFile) : [];
-    if (isUnattended) undecided.forEach((path) => files.remove(path));
+    if (work === "unattended") undecided.forEach((path) => files.remove(path));
     else if (undecided.length > 0) {
       noteUnignored(clone.gitDir, undecided);
       warn(`the install has created ${listPaths(undecided)}. Ignore, delete or add that`);

@@ -6,6 +6,7 @@ import type { Repository } from "../../../../git/repository/repository.ts";
 import { originUrl } from "../../../../git/transport/origin.ts";
 import { byteString } from "../../../../platform/fs/path-bytes.ts";
 import { copyLocalFiles, findLocalFiles } from "../../../checks/checkouts/local-files.ts";
+import { holds } from "../../../clone/tasks/holdings.ts";
 import { branchConfigAt } from "../../../settings/branch-config.ts";
 import type { WarmDocument } from "../../../setup/init/schemas.ts";
 import { branchCopy } from "../../call/branch-copy.ts";
@@ -30,12 +31,16 @@ export async function warmHere(context: Call<WarmDocument>): Promise<WarmDocumen
   const warn = warnOnceInto(context, warnings);
   const config = configIn(clone.workTree);
   const localFiles = provideLocalFiles(clone, config.localFiles ?? [], warn);
+  const tip = attempt(() => branchCopy(context, clone).tip) ?? null;
   // A task must not lift the sandbox of its branch.
-  const ofBranch = attempt(() => branchConfigAt(clone.objects, branchCopy(context, clone).tip));
+  const ofBranch = attempt(() => branchConfigAt(clone.objects, tip));
+  const head = clone.head().oid;
+  const isOnBranch = head === null || tip !== null && holds(clone, tip, head);
   const sandbox = ofBranch?.sandbox.length ? ofBranch.sandbox : config.sandbox;
   const decoder = new TextDecoder();
   const { steps, report } = await installHere(clone, { ...config, sandbox }, {
     ...{ signal, warn, onStart: (command) => progress.line(`running ${command}`) },
+    work: isOnBranch ? undefined : "committed",
     state: attempt(() => context.stateDirectory) ?? null,
     url: attempt(() => originUrl(clone, context.remote)) ?? null,
     onOutput: (chunk) => progress.stream(decoder.decode(chunk, { stream: true })),

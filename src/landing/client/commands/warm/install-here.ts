@@ -33,7 +33,7 @@ import { copyHardLinks } from "../../../checks/installs/shared-stores.ts";
 import type { BranchConfig } from "../../../settings/branch-config.ts";
 import { locksOf } from "../../../settings/install.ts";
 import type { WarmDocument } from "../../../setup/init/schemas.ts";
-import { watchByProducts } from "./by-products.ts";
+import { type KnownWork, watchByProducts } from "./by-products.ts";
 import { fingerprintOf, type InstallRecord, readRecord, stateOf, writeRecord } from "./record.ts";
 import { sealedCheckouts } from "./sealed-checkouts.ts";
 import { hasPackages, placeIn, type Step, stepsOf, USUAL_FOLDERS } from "./steps.ts";
@@ -45,8 +45,7 @@ export interface HereOptions {
   readonly state: string | null;
   readonly url: string | null;
   readonly signal: AbortSignal;
-  /** See `watchByProducts`. */
-  readonly isUnattended?: boolean;
+  readonly work?: KnownWork | undefined;
   /** Changes to the commands' environment. */
   readonly env?: Env;
   readonly onOutput?: OnOutput;
@@ -176,7 +175,7 @@ async function runSteps(
     {
       cache: [...USUAL_FOLDERS, ...cache ?? []],
       locks,
-      isUnattended: options.isUnattended ?? false,
+      work: options.work,
     },
     options.warn,
   );
