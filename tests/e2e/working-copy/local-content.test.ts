@@ -68,6 +68,10 @@ test("a file that lost its ignore rule stays local until it changes, and then st
     const stopped = await ada("echo 2 > two; agentq submit -m Two", 2);
     await ada(`${/git add .*/.exec(stopped)![0]}; agentq submit -m Two; agentq wait`);
     assert.equal(git(origin, "ls-tree", "--name-only", "main:lib"), "code");
+    const again = await ada("echo 3 | tee three > lib/data; agentq submit -m Three", 2);
+    await ada(`echo lib/data >> ${/list the path in (.*)\.$/m.exec(again)![1]}`);
+    await ada("agentq submit -m Three; agentq wait");
+    assert.equal(git(origin, "ls-tree", "--name-only", "main:lib"), "code");
   }));
 
 test("a file that the task set aside ignores stays local, however it changes", () =>

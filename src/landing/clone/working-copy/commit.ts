@@ -114,7 +114,7 @@ export async function commit(
     const stage = (): Draft | null => {
       const result = collectChanges(repository, copy, { ...reading, selects: isRead });
       staged = result.entries;
-      refuseUndecided(workTree, result.undecided);
+      refuseUndecided(repository, result.undecided);
       pruneUnignored(gitDir, files, index.entries);
       noteLeftOut(gitDir, result.leftOut);
       for (const { path, isCurrent } of result.outputs) {

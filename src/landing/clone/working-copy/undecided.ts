@@ -1,7 +1,9 @@
 /** Stops a commit if no recorded fact says what it should hold of a file. Each answer settles the question for good. */
+import { join } from "node:path";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 import { listPaths, shellPath } from "../../../git/paths/path-quote.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 import { pathText } from "../../../merge/state.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import type { Contradictions } from "./staged.ts";
@@ -27,12 +29,10 @@ interface Question {
   readonly answers: readonly string[];
 }
 
-const IGNORE = "If it should stay out of the repository, list the path in .gitignore.";
-
 /** Asks all questions at once. @throws `work-tree-dirty` */
-export function refuseUndecided(workTree: string, undecided: Undecided): void {
+export function refuseUndecided(repository: Repository, undecided: Undecided): void {
   if (Object.values(undecided).every((paths) => paths.length === 0)) return;
-  const questions = questionsOn(workTree, undecided).filter(({ paths }) => paths.length > 0);
+  const questions = questionsOn(repository, undecided).filter(({ paths }) => paths.length > 0);
   const answers = new Set(questions.flatMap(({ answers }) => answers));
   throw new AgentqError("work-tree-dirty", questions.map(({ problem }) => problem).join(" "), {
     hint: [...answers, "Then run the same command again."].join("\n"),
@@ -41,15 +41,15 @@ export function refuseUndecided(workTree: string, undecided: Undecided): void {
 }
 
 function questionsOn(
-  workTree: string,
+  { workTree, commonDir }: Repository,
   { removals, executables, unignored, unreadable }: Undecided,
 ): Question[] {
-  const files = executables.map((path) => shellPath(`${byteString(workTree)}/${path}`));
+  const files = executables.map((path) => shellPath(`${byteString(workTree!)}/${path}`));
   return [{
     paths: removals,
     problem: `The removal of ${listPaths(removals)} is staged, but a file is at that path.`,
     answers: [
-      IGNORE,
+      "If it should stay out of the repository, list the path in .gitignore.",
       `If it belongs on the branch, run: ${gitAdd(removals)}`,
     ],
   }, {
@@ -63,7 +63,10 @@ function questionsOn(
     paths: unignored,
     problem: `No ignore rule covers ${listPaths(unignored)}, which may hold new work.`,
     answers: [
-      IGNORE,
+      // A rule in .gitignore could undo the landing that has removed it.
+      `If it should stay out of the repository, list the path in ${
+        join(commonDir, "info", "exclude")
+      }.`,
       // A folder would also add the untouched files beside these.
       `If it is part of your change, run: ${gitAdd(unignored.slice(0, MAX_PATHSPECS))}`,
       `Without git, name it to ${spell("commit")}.`,

@@ -101,7 +101,7 @@ export async function switchWorktree(
     if (repository.head().oid !== from.head) {
       throw new AgentqError("ref-moved", "Another command has moved HEAD meanwhile.");
     }
-    refuseUndecided(repository.workTree!, from.undecided);
+    refuseUndecided(repository, from.undecided);
     const { leaves } = expandTree(objects, files);
     const entries = await replaceFiles(repository, repository.workTree!, {
       current: from.index,
