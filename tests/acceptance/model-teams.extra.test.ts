@@ -9,6 +9,11 @@ const STORIES: Record<string, TeamStory> = {
     places: ["shallow"],
     actions: [{ name: "look" }, { name: "feature" }],
   },
+  "an agent that waits on a colleague's branch can answer the question": {
+    branch: "main",
+    places: ["shallow"],
+    actions: [{ name: "look", pick: 2 }],
+  },
   "a feature from a worktree of the origin's HEAD lands on dev": {
     branch: "dev",
     hasBump: true,

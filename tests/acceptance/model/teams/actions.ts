@@ -38,7 +38,7 @@ export const ACTIONS = {
     if (pick === 3 || member.unsubmitted.length > 0) {
       return await member.clone.must("git", "checkout", "-q", "-");
     }
-    if (pick === 2) await member.pursue(["wait"]);
+    if (pick === 2) await member.waitWhileReading();
     await member.pursue(["start"]);
   },
 

@@ -60,6 +60,17 @@ export class Member {
     }
   }
 
+  /** Only the agent knows whether fetched commits are its task, so `wait` may ask. It must then recommend nothing. */
+  async waitWhileReading(): Promise<void> {
+    const { status, text } = await this.clone.run("agentq", "wait");
+    this.ledger.audit();
+    if (status === 0) return;
+    this.questions++;
+    assert.deepEqual(firstHint(status, text), []);
+    const [, answer] = /somebody else's work, run agentq (.*)/.exec(text) ?? assert.fail(text);
+    await this.pursue(answer.split(" "));
+  }
+
   /** Submits, and demands that the files land. */
   async land(files: readonly string[], branch: string, ...flags: string[]): Promise<void> {
     this.ledger.send(files, branch);
