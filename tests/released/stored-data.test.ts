@@ -471,6 +471,13 @@ since("0.18.0")("alert: the hook names the task that was not queued again, once"
   assert.equal(String(run(["hook"], { input: HOOK_EVENT })), "");
 });
 
+since("0.18.0")("rewinds: a lander lets the worktree empty its own list", (version) => {
+  const { dir, json } = unpack(`${version}/rewinds`);
+
+  assert.equal(json(["wait", "2", "--remote", "/mnt/origin.git"]).outcome, "landed");
+  assert.equal(git(join(dir, "origin.git"), "show", "main:a.txt"), "a");
+});
+
 /** Only 0.17 had slots. */
 const withSlots = (name: string, body: (version: string) => unknown) =>
   test(`0.17.0 ${name}`, LIMIT, () => body("0.17.0"));
