@@ -93,6 +93,14 @@ test("an old copy in a new, shallow clone is refused", () =>
     assert.match(await ada(`${copy}; save Help help; agentq submit`, 1), /old copy/);
   }));
 
+test("a landing of the worktree's own excuses no old copy that lacks a colleague's", () =>
+  withWorld(async ({ ada, ben }) => {
+    await ada("save Start list; git push");
+    await ben("git pull -q; echo cart | tee cart >> list; agentq submit -m Cart");
+    await ada("agentq sync; echo login | tee login >> list; agentq submit -m Login");
+    assert.match(await ada("echo Start > list; save Help help; agentq submit", 1), /old copy/);
+  }));
+
 test("leftovers stop a submit until they are deleted or scrubbed", () =>
   withWorld(async ({ ada, files }) => {
     const work = "echo 1 > one; cp main.c main.c.bak; cp /bin/true a.out";

@@ -74,7 +74,7 @@ test("the deletion of a landing's only file passes after a hard reset", () =>
     ok: true,
   }));
 
-test("a rewind is its own only if the worktree has made one of the changes since", () => {
+test("a rewind is its own only if the worktree has made the changes since", () => {
   const rewound = (script) => {
     const { clone, tip: upstream, candidate } = cloneAfter(
       "echo one >> app; save One; echo two >> app",

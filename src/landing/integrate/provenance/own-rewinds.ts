@@ -14,7 +14,7 @@ const MAX_REWINDS = 100;
 
 /**
  * The files that `commits` change, and that `candidate` has as they were before several recent changes of the branch.
- * They count only if the worktree has made one of those changes, and so had the newer file.
+ * They count only if the worktree has made all those changes, so that no colleague's work is lost.
  * A shallow or partial clone may lack the history to tell.
  * @returns their paths and blobs
  */
@@ -43,7 +43,7 @@ export function ownRewinds(
     const age = history.findIndex((commit) => fileAt(commit).oid === proposed.oid);
     const changes = history.slice(0, Math.max(age, 0))
       .filter((commit, i) => fileAt(commit).oid !== fileAt(history[i + 1]!).oid);
-    return changes.length > 1 && changes.some((commit) => wasMadeIn(clone, commit));
+    return changes.length > 1 && changes.every((commit) => wasMadeIn(clone, commit));
   }
 
   return orElse([], () => {
