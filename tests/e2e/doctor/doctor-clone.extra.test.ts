@@ -229,6 +229,14 @@ overOne(
   },
 );
 
+overOne("https", "a broken HEAD of the remote stops neither submit nor wait", async (make) => {
+  const a = makeAgent(make());
+  agentCommit(a, { "a.txt": "1" });
+  writeFileSync(join(a.dir, ".git/refs/remotes/origin/HEAD"), "");
+  assert.equal((await runJson(a, ["submit"])).outcome, "landed");
+  await runJson(a, ["wait"]);
+});
+
 overOne("https", "a broken remote-tracking ref fails neither doctor nor submit", async (make) => {
   const origin = make();
   for (const content of ["", "ref: refs/remotes/origin/HEAD\n"]) {

@@ -1,6 +1,5 @@
 /** Gives a call its view of the worktree, from which clone/inventory/ reads the facts. */
 import { spell } from "../../../advice/spell.ts";
-import { orElse } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { onDemand } from "../../../platform/on-demand.ts";
 import { reopenedIn } from "../../clone/inventory/continued.ts";
@@ -8,7 +7,11 @@ import { readDeclared } from "../../clone/inventory/declared.ts";
 import type { View } from "../../clone/inventory/inventory.ts";
 import { declaredBranch } from "../../clone/inventory/target.ts";
 import type { Task } from "../../clone/tasks/task.ts";
-import { lastNamedBranch, lastSeenHead } from "../../clone/working-copy/last-seen-default.ts";
+import {
+  lastNamedBranch,
+  lastSeenHead,
+  unlessBroken,
+} from "../../clone/working-copy/last-seen-default.ts";
 import { defaultBranchIn } from "../../queue/chain/default-branch.ts";
 import type { Context } from "./context.ts";
 import { printableRemote, worktreeName } from "./session.ts";
@@ -38,7 +41,7 @@ function lastSeenUsual(context: Context): string | null {
   const known = lastSeenHead(clone, context.remote);
   // After a rename, `git fetch --prune` leaves it pointing to nothing.
   const ref = `refs/remotes/${context.remote}/${known}`;
-  return known && orElse(null, () => clone.refs.get(ref), "repository-corrupt") ? known : null;
+  return known && unlessBroken(() => clone.refs.get(ref)) ? known : null;
 }
 
 /** The branch that a command means in this clone if nothing names one. */

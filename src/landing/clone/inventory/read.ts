@@ -12,6 +12,7 @@ import { isTaskFor, readClaims } from "./claims.ts";
 import { readCommits } from "./commits.ts";
 import type { Claims, Gap, Head, Inventory, View, Work } from "./inventory.ts";
 import { carriedTasks, homeBranch, possibleBranches, trackedRelease } from "./target.ts";
+import { unlessBroken } from "../working-copy/last-seen-default.ts";
 
 type Place = Pick<Position, "head" | "local">;
 
@@ -68,7 +69,7 @@ function readHead({ clone, remote }: View, at: Place): Head {
     isOnOriginHead() {
       // A remote that is given as a URL has no tracking refs.
       const ref = `refs/remotes/${remote}/HEAD`;
-      const published = isRefName(ref) ? clone.refs.get(ref) : null;
+      const published = isRefName(ref) ? unlessBroken(() => clone.refs.get(ref)) : null;
       return published !== null && holds(clone, published, at.head);
     },
     isMergedHere: () => isMergedHere(clone, remote, at),

@@ -8,7 +8,7 @@ import { onDemand } from "../../../platform/on-demand.ts";
 import { destinationOf, readMoves, wasCreatedByPush } from "../../integrate/provenance/moves.ts";
 import { holds } from "../tasks/holdings.ts";
 import { ticketNumbers } from "../tasks/naming.ts";
-import { lastSeenHead } from "../working-copy/last-seen-default.ts";
+import { lastSeenHead, unlessBroken } from "../working-copy/last-seen-default.ts";
 import { lastSeenTip } from "../working-copy/switch/lines.ts";
 import { trackingRefOf } from "../working-copy/tracking.ts";
 import type { Upstream, View } from "./inventory.ts";
@@ -38,9 +38,9 @@ export function readUpstream(view: View, name: string): Upstream {
   // A single-branch clone has no such ref for a branch that it has pushed.
   const ref = trackingRefOf(clone, remote, name);
   const log = ref === null ? [] : readMoves(clone, ref);
-  const tip = ref && clone.refs.get(ref);
+  const tip = ref && unlessBroken(() => clone.refs.get(ref));
   const usualRef = trackingRefOf(clone, remote, view.usual!);
-  const usualTip = usualRef && clone.refs.get(usualRef);
+  const usualTip = usualRef && unlessBroken(() => clone.refs.get(usualRef));
   return onDemand<Upstream>({
     name: () => name,
     beganHere() {

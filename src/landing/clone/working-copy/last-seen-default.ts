@@ -63,9 +63,15 @@ export function saveAnswer(clone: Repository, remote: string, answer: SavedAnswe
 /** The branch that the clone's copy of the remote's HEAD points to. */
 export function lastSeenHead({ refs }: Repository, remote: string): string | null {
   const prefix = `refs/remotes/${remote}/`;
-  const target = isRefName(`${prefix}HEAD`) ? refs.read(`${prefix}HEAD`)?.target : null;
+  const target = isRefName(`${prefix}HEAD`)
+    ? unlessBroken(() => refs.read(`${prefix}HEAD`))?.target
+    : null;
   return target?.startsWith(prefix) ? target.slice(prefix.length) : null;
 }
+
+/** A remote-tracking ref is only a copy, so one that a crash has broken counts as missing. */
+export const unlessBroken = <T>(readRef: () => T): T | null =>
+  orElse(null, readRef, "repository-corrupt");
 
 /** Undefined if the clone lacks the commit or its settings. */
 export function settingInClone(clone: Repository, commit: Oid | null): BranchSetting | undefined {
@@ -82,7 +88,7 @@ export function trackedSetting(
 ): BranchSetting | undefined {
   const ref = `refs/remotes/${remote}/${branch}`;
   return isRefName(ref)
-    ? settingInClone(clone, orElse(null, () => clone.refs.get(ref), "repository-corrupt"))
+    ? settingInClone(clone, unlessBroken(() => clone.refs.get(ref)))
     : undefined;
 }
 
