@@ -7,7 +7,7 @@ import {
 import type { ResultDocument, TaskDocument } from "../landing/client/commands/schemas.ts";
 import { isJson } from "../queuefs/note.ts";
 import { BLOCKED_FILE } from "./blocked.ts";
-import { PATCH_FILE } from "./earlier-edits.ts";
+import { PATCH_FILE } from "./clones.ts";
 import type { JobRecord } from "./records.ts";
 
 const RULES: readonly string[] = [

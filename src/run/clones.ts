@@ -17,7 +17,6 @@ import { randomBytes } from "../platform/hash.ts";
 import { BLOCKED_FILE } from "./blocked.ts";
 import type { Cache } from "./cache.ts";
 import { claimantOf } from "./claims.ts";
-import { PATCH_FILE } from "./earlier-edits.ts";
 import { writeHooks } from "./hooks.ts";
 import { clientIn, configText, type Source } from "./source.ts";
 
@@ -36,6 +35,9 @@ const cloneIn = (source: Source, name: string): string => join(clonesOf(source),
 /** No path is used twice, so nothing that an earlier attempt has left can reach the clone. */
 export const newClonePath = (source: Source, id: string): string =>
   cloneIn(source, `${nameOf(id)}-${randomBytes(4).toString("hex")}`);
+
+/** See earlier-edits.ts. */
+export const PATCH_FILE = ".agentq-earlier.patch";
 
 /** The clones that have a folder now. Such a folder has a heartbeat file from before it is made until it is gone. */
 export const listClones = (source: Source): string[] =>

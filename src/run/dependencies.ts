@@ -54,7 +54,8 @@ export async function provideDependencies(
     if (!config?.setup || hasEdits && namesFileIn(clone, config.sandbox)) return "";
     const { report } = await installHere(repository, config, {
       ...{ state, url, signal, warn, env: { ...NO_HOOKS, [MARK]: clone } },
-      work: hasEdits ? "unattended" : undefined,
+      hasWork: hasEdits,
+      isJob: true,
       onStart: (command) => options.onProgress?.({ kind: "line", id, text: `running ${command}` }),
     });
     if (report !== "") warnOfFailure(report);

@@ -10,12 +10,12 @@ import { expandTree } from "../git/index/tree-leaves.ts";
 import { openRepository } from "../git/repository/repository.ts";
 import type { Oid } from "../git/types.ts";
 import { headTree } from "../git/worktree/status.ts";
+import { ignoredPaths } from "../landing/checks/checkouts/ignored-paths.ts";
 import { collectChanges } from "../landing/clone/working-copy/changes.ts";
 import { diffFiles } from "../landing/clone/working-copy/diff.ts";
 import type { Content } from "../landing/clone/working-copy/file-diff.ts";
 import { openWorkingCopy } from "../landing/clone/working-copy/state.ts";
-
-export const PATCH_FILE = ".agentq-earlier.patch";
+import { inClone, PATCH_FILE } from "./clones.ts";
 
 /** A file whose change is larger is left out. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -24,6 +24,8 @@ const MAX_FILE_BYTES = 1024 * 1024;
 export async function writeEarlierEdits(earlier: string, tree: Oid, clone: string): Promise<void> {
   // The search for the repository would go on in the folders above.
   if (!fs.existsSync(join(earlier, ".git"))) return;
+  // An exception in a .gitignore overrides the clone's own rule.
+  if (!inClone(clone, (opened) => ignoredPaths(opened, clone)(PATCH_FILE))) return;
   const repository = openRepository(earlier);
   try {
     const { objects, gitDir } = repository;
@@ -38,7 +40,10 @@ export async function writeEarlierEdits(earlier: string, tree: Oid, clone: strin
     const parts: Uint8Array[] = [];
     await diffFiles(repository, { objects, before, after, unstored }, {
       onPatch(part) {
-        if (part.length <= MAX_FILE_BYTES) parts.push(part);
+        // `git apply` would reject the whole patch for one binary file.
+        if (part.length <= MAX_FILE_BYTES && !Buffer.from(part).includes("\nBinary files ")) {
+          parts.push(part);
+        }
       },
     });
     if (parts.length === 0) return;

@@ -144,7 +144,9 @@ scenario("nothing that an install writes can land, and the user's edits stay", a
   write(clean.dir, "gen/later", "");
   await runJson(clean, ["commit", "-m", "More"]);
   assert.equal(git(clean.dir, "show", "--format=", "--name-only"), "gen/later");
-  assert.equal(changes(clean), "?? kept.js");
+  write(clean.dir, "kept.js", "3");
+  const changed = await runJson(clean, ["commit", "-m", "Change"], 2);
+  assert.deepEqual(changed.error.details.paths, ["kept.js"]);
 });
 
 scenario("a setup runs in the branch's sandbox, and keeps no link to a store", async () => {

@@ -23,6 +23,13 @@ scenario("each agent and the caller's hook find whole packages, which do not lan
   assert.equal(fs.readFileSync(join(world.marks, "linted"), "utf8").match(/pre-commit/g).length, 2);
 });
 
+scenario("a file that the install has made lands if the agent changes it", async () => {
+  const world = await night("echo real > conf", withSetup("echo 1 > conf; echo 1 > stamp"));
+  await world.enqueue("a");
+  await world.run();
+  assert.deepEqual([world.files(), world.show("conf")], [["agentq.json", "conf", "list"], "real"]);
+});
+
 scenario("a job can repair a broken install, and is told of it", async () => {
   const world = await night(
     `case $prompt in *"could not be installed"*"no such package"*) echo 1 >list ;; esac`,

@@ -71,7 +71,7 @@ scenario(
 
 scenario("the attempt after a failure begins clean, with a patch of the failed one", async () => {
   const world = await night(`PATH=$PATH:/usr/bin
-    if once first; then echo one > saved; git add saved; git commit -qm Save; echo two > draft; exit 1; fi
+    if once first; then echo one > saved; git add saved; git commit -qm Save; echo two > draft; head -c 9 /dev/zero > binary; exit 1; fi
     test ! -e draft || exit 65
     case $prompt in *.agentq-earlier.patch*) git apply .agentq-earlier.patch ;; esac`);
   await world.enqueue("a");

@@ -3,8 +3,11 @@
  *
  *   a tracked file that it has changed   is restored, and the changed version goes into the git directory
  *   a new lock file                      is removed, because its user may want to commit one later
- *   another new file that is not ignored is listed in `info/exclude`
- *   such a file, in a worktree with work stops the next commit, because it may have been generated from that work
+ *   a cache or a large new folder        is listed in `info/exclude`
+ *   another new file that is not ignored stays out while it is unchanged, and then stops a commit
+ *
+ * Beside work, such a file may have been generated from it, so it stops a commit at once. In a job's clone nobody can
+ * answer: there it is removed beside work, and is otherwise excluded until the agent changes it.
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
@@ -13,18 +16,21 @@ import { writeLeaf } from "../../../../git/checkout/checkout-write.ts";
 import { readSparseIndex } from "../../../../git/index/index-file.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
-import { noteUnignored } from "../../../../git/worktree/unignored.ts";
+import {
+  changedSinceUnignored,
+  forgetUnignored,
+  noteUnignored,
+  readUnignored,
+} from "../../../../git/worktree/unignored.ts";
 import { fileComparison, unstagedChanges } from "../../../../git/worktree/status.ts";
 import { openWorkTree, parentOf, withFolders } from "../../../../git/worktree/work-tree.ts";
 import { pathText } from "../../../../merge/state.ts";
+import { writingTo } from "../../../../platform/fs/durable.ts";
 import { quietly } from "../../../../platform/quietly.ts";
 import { ignoredPaths, trackedPaths } from "../../../checks/checkouts/ignored-paths.ts";
 import { pathMatcher } from "../../../settings/path-patterns.ts";
 
 type Warn = (text: string) => void;
-
-/** HEAD has commits of its own, or a job has edits and nobody who could answer a question. */
-export type KnownWork = "committed" | "unattended";
 
 /** A new folder with more files than this gets one rule. In a smaller one, the user's later files must still count. */
 const MAX_RULES = 100;
@@ -52,6 +58,24 @@ export function untrackedIn(clone: Repository, cache: readonly string[]): string
   return found;
 }
 
+const excludeFileOf = ({ commonDir }: Repository): string => join(commonDir, "info", "exclude");
+
+const ruleFor = (path: string): string =>
+  `/${path.replace(/[\\*?[ ]/g, "\\$&").replace(/[\r\n]/g, "?")}\n`;
+
+/** Lets the files be committed that an install has left in a job's clone, and that have changed since. @throws `io-error` */
+export function releaseChangedByProducts(clone: Repository): void {
+  const file = excludeFileOf(clone);
+  const rules = (attempt(() => fs.readFileSync(file, "latin1")) ?? "").split(/(?<=\n)/);
+  const excluded = [...readUnignored(clone.gitDir)].filter((path) => rules.includes(ruleFor(path)));
+  const changed = changedSinceUnignored(clone.gitDir, openWorkTree(clone.workTree!), excluded);
+  if (changed.length === 0) return;
+  const lifted = new Set(changed.map(ruleFor));
+  const text = rules.filter((rule) => !lifted.has(rule)).join("");
+  writingTo(file, () => fs.writeFileSync(file, text, "latin1"));
+  forgetUnignored(clone.gitDir, changed);
+}
+
 /** Makes git ignore those of the paths that it does not ignore yet. */
 export function excludeFromCommits(clone: Repository, paths: readonly string[], warn: Warn): void {
   const files = openWorkTree(clone.workTree!);
@@ -65,10 +89,8 @@ export function excludeFromCommits(clone: Repository, paths: readonly string[], 
   }
   const exposed = exposedAmong(paths);
   if (exposed.length === 0) return;
-  const file = join(clone.commonDir, "info", "exclude");
-  const rules = exposed.map((path) =>
-    `/${path.replace(/[\\*?[ ]/g, "\\$&").replace(/[\r\n]/g, "?")}\n`
-  );
+  const file = excludeFileOf(clone);
+  const rules = exposed.map(ruleFor);
   const isWritten = quietly(() => {
     fs.mkdirSync(dirname(file), { recursive: true });
     fs.appendFileSync(file, `\n${rules.join("")}`, "latin1");
@@ -77,9 +99,7 @@ export function excludeFromCommits(clone: Repository, paths: readonly string[], 
   });
   warn(
     isWritten
-      ? `no .gitignore covers ${
-        listPaths(exposed)
-      }, so it is now listed in ${file}, and will not be committed`
+      ? `no .gitignore covers ${listPaths(exposed)}, so it is now listed in ${file}`
       : `no .gitignore covers ${listPaths(exposed)}, and ${file} is read-only. Do not commit it`,
   );
 
@@ -97,15 +117,16 @@ const editedIn = (clone: Repository): string[] =>
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
- * @param work what the caller knows of work that the branch lacks. Beside `unattended` work, such new files are removed.
+ * @param hasWork whether the caller knows of work that the branch lacks
  * @returns a function that returns the new untracked paths
  */
 export function watchByProducts(
   clone: Repository,
-  { cache, locks, work }: {
+  { cache, locks, hasWork, isJob }: {
     readonly cache: readonly string[];
     readonly locks: readonly string[];
-    readonly work: KnownWork | undefined;
+    readonly hasWork: boolean;
+    readonly isJob: boolean;
   },
   warn: Warn,
 ): () => string[] {
@@ -165,14 +186,15 @@ export function watchByProducts(
     const isCache = pathMatcher(cache);
     const isPlainFile = (path: string): boolean =>
       !files.isDirectory(path) && !isCache(path) && !isIgnored(pathText(path));
-    const hasWork = work !== undefined || edits.size > 0 || [...before].some(isPlainFile);
-    const undecided = hasWork ? paths.filter(isPlainFile) : [];
-    if (work === "unattended") undecided.forEach((path) => files.remove(path));
-    else if (undecided.length > 0) {
-      noteUnignored(clone.gitDir, undecided);
-      warn(`the install has created ${listPaths(undecided)}. Ignore, delete or add that`);
+    const plain = paths.filter(isPlainFile);
+    const isBesideWork = hasWork || edits.size > 0 || [...before].some(isPlainFile);
+    if (isJob && isBesideWork) plain.forEach((path) => files.remove(path));
+    else noteUnignored(clone.gitDir, plain, isBesideWork ? undefined : files);
+    if (!isJob && plain.length > 0) {
+      warn(`the install has created ${listPaths(plain)}, which no .gitignore covers`);
     }
-    excludeFromCommits(clone, paths.filter((path) => !undecided.includes(path)), warn);
+    const isHidden = (path: string): boolean => isJob && !isBesideWork || !plain.includes(path);
+    excludeFromCommits(clone, paths.filter(isHidden), warn);
     return others;
   };
 }

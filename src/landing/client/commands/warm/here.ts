@@ -40,7 +40,8 @@ export async function warmHere(context: Call<WarmDocument>): Promise<WarmDocumen
   const decoder = new TextDecoder();
   const { steps, report } = await installHere(clone, { ...config, sandbox }, {
     ...{ signal, warn, onStart: (command) => progress.line(`running ${command}`) },
-    work: isOnBranch ? undefined : "committed",
+    hasWork: !isOnBranch,
+    isJob: false,
     state: attempt(() => context.stateDirectory) ?? null,
     url: attempt(() => originUrl(clone, context.remote)) ?? null,
     onOutput: (chunk) => progress.stream(decoder.decode(chunk, { stream: true })),

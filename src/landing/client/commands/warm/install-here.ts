@@ -33,7 +33,7 @@ import { copyHardLinks } from "../../../checks/installs/shared-stores.ts";
 import type { BranchConfig } from "../../../settings/branch-config.ts";
 import { locksOf } from "../../../settings/install.ts";
 import type { WarmDocument } from "../../../setup/init/schemas.ts";
-import { type KnownWork, watchByProducts } from "./by-products.ts";
+import { watchByProducts } from "./by-products.ts";
 import { fingerprintOf, type InstallRecord, readRecord, stateOf, writeRecord } from "./record.ts";
 import { sealedCheckouts } from "./sealed-checkouts.ts";
 import { hasPackages, placeIn, type Step, stepsOf, USUAL_FOLDERS } from "./steps.ts";
@@ -45,7 +45,10 @@ export interface HereOptions {
   readonly state: string | null;
   readonly url: string | null;
   readonly signal: AbortSignal;
-  readonly work?: KnownWork | undefined;
+  /** The caller knows of work that the branch lacks. */
+  readonly hasWork: boolean;
+  /** This is a job's clone. */
+  readonly isJob: boolean;
   /** Changes to the commands' environment. */
   readonly env?: Env;
   readonly onOutput?: OnOutput;
@@ -175,7 +178,8 @@ async function runSteps(
     {
       cache: [...USUAL_FOLDERS, ...cache ?? []],
       locks,
-      work: options.work,
+      hasWork: options.hasWork,
+      isJob: options.isJob,
     },
     options.warn,
   );
