@@ -46,8 +46,8 @@ export const workIn = (clone: string): Work | undefined =>
     return { tree: headTree(opened), paths, digest };
   });
 
-/** A file that the install has made is the agent's work once the agent has changed it. */
-export const claimChangedFiles = (clone: string): void => reading(clone, releaseChangedByProducts);
+/** A file that the install has made may be the agent's work once it has changed. */
+export const exposeChangedFiles = (clone: string): void => reading(clone, releaseChangedByProducts);
 
 /** Adds the files that one start of the agent has created to those of the starts before it. */
 export function newFilesIn(clone: string, known: string[], before?: Work, after?: Work): string[] {

@@ -235,7 +235,8 @@ export async function runJob(context: JobContext): Promise<Ending> {
       const { hook, output } = error.details ?? {};
       const isOfTitle = hook === "commit-msg" && task === null;
       if (isOfTitle) record.update({ isTitleRefused: true });
-      const detail = [output, isOfTitle && COMMIT_YOURSELF].filter(Boolean).join("\n");
+      const answers = error.code === "work-tree-dirty" && error.hint;
+      const detail = [output, answers, isOfTitle && COMMIT_YOURSELF].filter(Boolean).join("\n");
       stop = { message: error.message, detail };
       needsScrub = isScrubbable(error);
     }

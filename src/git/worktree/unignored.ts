@@ -43,12 +43,6 @@ export function noteLocalData(gitDir: string, paths: readonly string[]): void {
   addPaths(join(gitDir, PATHS), paths);
 }
 
-/** The files count as new ones again. @throws `io-error` */
-export function forgetUnignored(gitDir: string, paths: readonly string[]): void {
-  const kept = [...readUnignored(gitDir)].filter((path) => !paths.includes(path));
-  writePaths(join(gitDir, PATHS), kept);
-}
-
 /** Those of the noted paths whose files no longer have the recorded content. @throws `io-error` */
 export function changedSinceUnignored(
   gitDir: string,

@@ -23,12 +23,24 @@ scenario("each agent and the caller's hook find whole packages, which do not lan
   assert.equal(fs.readFileSync(join(world.marks, "linted"), "utf8").match(/pre-commit/g).length, 2);
 });
 
-scenario("a file that the install has made lands if the agent changes it", async () => {
-  const world = await night("echo real > conf", withSetup("echo 1 > conf; echo 1 > stamp"));
-  await world.enqueue("a");
-  await world.run();
-  assert.deepEqual([world.files(), world.show("conf")], [["agentq.json", "conf", "list"], "real"]);
-});
+scenario(
+  "a file that the install has made goes back to the agent once it has changed",
+  async () => {
+    const world = await night(
+      `case $text in
+      *"No ignore rule"*"git add"*) PATH=/usr/bin git add conf; rm data ;;
+      *) echo real > conf; echo row >> data; echo 1 > list ;;
+    esac`,
+      withSetup("for file in conf data stamp; do echo 1 > $file; done"),
+    );
+    await world.enqueue("a");
+    await world.run();
+    assert.deepEqual([world.files(), world.show("conf")], [
+      ["agentq.json", "conf", "list"],
+      "real",
+    ]);
+  },
+);
 
 scenario("a job can repair a broken install, and is told of it", async () => {
   const world = await night(

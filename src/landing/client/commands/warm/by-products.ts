@@ -6,8 +6,8 @@
  *   a cache or a large new folder        is listed in `info/exclude`
  *   another new file that is not ignored stays out while it is unchanged, and then stops a commit
  *
- * Beside work, such a file may have been generated from it, so it stops a commit at once. In a job's clone nobody can
- * answer: there it is removed beside work, and is otherwise excluded until the agent changes it.
+ * Beside work, such a file may have been generated from it, so it stops a commit at once. In a job's clone it is
+ * removed beside work, and is otherwise excluded until it changes, because the agent did not ask for the install.
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
@@ -18,7 +18,6 @@ import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import {
   changedSinceUnignored,
-  forgetUnignored,
   noteUnignored,
   readUnignored,
 } from "../../../../git/worktree/unignored.ts";
@@ -63,7 +62,7 @@ const excludeFileOf = ({ commonDir }: Repository): string => join(commonDir, "in
 const ruleFor = (path: string): string =>
   `/${path.replace(/[\\*?[ ]/g, "\\$&").replace(/[\r\n]/g, "?")}\n`;
 
-/** Lets the files be committed that an install has left in a job's clone, and that have changed since. @throws `io-error` */
+/** Stops excluding the files that an install has left in a job's clone and that have changed, so a commit asks. @throws `io-error` */
 export function releaseChangedByProducts(clone: Repository): void {
   const file = excludeFileOf(clone);
   const rules = (attempt(() => fs.readFileSync(file, "latin1")) ?? "").split(/(?<=\n)/);
@@ -73,7 +72,6 @@ export function releaseChangedByProducts(clone: Repository): void {
   const lifted = new Set(changed.map(ruleFor));
   const text = rules.filter((rule) => !lifted.has(rule)).join("");
   writingTo(file, () => fs.writeFileSync(file, text, "latin1"));
-  forgetUnignored(clone.gitDir, changed);
 }
 
 /** Makes git ignore those of the paths that it does not ignore yet. */
