@@ -1,7 +1,7 @@
 /**
  * Keeps what an install writes into a worktree out of its commits.
  *
- *   a tracked file that it has changed   is restored, and the changed version goes into the git directory
+ *   a changed file, tracked or a job's   is restored, and the changed version goes into the git directory
  *   a new lock file                      is removed, because its user may want to commit one later
  *   a cache or a large new folder        is listed in `info/exclude`
  *   another new file that is not ignored stays out while it is unchanged, and then stops a commit
@@ -107,6 +107,13 @@ export function excludeFromCommits(clone: Repository, paths: readonly string[], 
   }
 }
 
+/** Whether an untracked path is a file that a commit would take. */
+function plainFileTest(clone: Repository, cache: readonly string[]): (path: string) => boolean {
+  const files = openWorkTree(clone.workTree!);
+  const [isIgnored, isCache] = [ignoredPaths(clone, files.root), pathMatcher(cache)];
+  return (path) => !files.isDirectory(path) && !isCache(path) && !isIgnored(pathText(path));
+}
+
 /** The tracked files that differ from the index. */
 const editedIn = (clone: Repository): string[] =>
   [...unstagedChanges(clone, clone.workTree!, indexOf(clone))]
@@ -131,7 +138,10 @@ export function watchByProducts(
   const top = clone.workTree!;
   const contentOf = (path: string) => attempt(() => openWorkTree(top).readFile(path)) ?? null;
   const before = new Set(untrackedIn(clone, cache));
-  const edits = new Map(editedIn(clone).map((path) => [path, contentOf(path)]));
+  const newFiles = [...before].filter(plainFileTest(clone, cache));
+  // In a job's clone, those are all the agent's.
+  const own = [...editedIn(clone), ...isJob ? newFiles : []];
+  const edits = new Map(own.map((path) => [path, contentOf(path)]));
 
   function undoEdits(): void {
     const index = indexOf(clone);
@@ -181,11 +191,8 @@ export function watchByProducts(
     newLocks.forEach((path) => files.remove(path));
     const others = added.filter((path) => !newLocks.includes(path));
     const paths = byFolder(others, [...before, ...trackedPaths(clone)]);
-    const isCache = pathMatcher(cache);
-    const isPlainFile = (path: string): boolean =>
-      !files.isDirectory(path) && !isCache(path) && !isIgnored(pathText(path));
-    const plain = paths.filter(isPlainFile);
-    const isBesideWork = hasWork || edits.size > 0 || [...before].some(isPlainFile);
+    const plain = paths.filter(plainFileTest(clone, cache));
+    const isBesideWork = hasWork || edits.size + newFiles.length > 0;
     if (isJob && isBesideWork) plain.forEach((path) => files.remove(path));
     else noteUnignored(clone.gitDir, plain, isBesideWork ? undefined : files);
     if (!isJob && plain.length > 0) {
