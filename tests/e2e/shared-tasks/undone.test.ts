@@ -71,6 +71,21 @@ story(
   },
 );
 
+story("a change that is made again with its first date lands after a revert", async (world) => {
+  const { ada, files } = world;
+  const now = `"${Math.floor(Date.now() / 1000)} +0000"`;
+  const at = (script) => `export GIT_AUTHOR_DATE=${now} GIT_COMMITTER_DATE=${now}; ${script}`;
+  await ada(at(`${JOB}; ${GIT_REVERT}`));
+  await ada(at(hintAfter("Only if the user asks", await ada(at(JOB), 1))));
+  assert.deepEqual(files(), ["one.c"]);
+
+  // Without a key, nothing makes the clone look. The lander's hint must keep the change.
+  await ada(at(GIT_REVERT));
+  assert.match(await ada(at(`${FIX}; agentq submit -m One`), 1), /Run agentq sync, which/);
+  await ada(at("agentq sync; agentq submit"));
+  assert.deepEqual(files(), ["one.c"]);
+});
+
 story("a repeat stops if one of its files was undone", async ({ ada, ben, server }) => {
   await ada(`echo entry > list; ${JOB}; ${BY_HAND}`);
   assert.equal((await ben.json("status 0")).onBranch, null);
