@@ -38,12 +38,9 @@ export async function writeEarlierEdits(earlier: string, tree: Oid, clone: strin
     });
     const before = expandTree(objects, tree).leaves;
     const parts: Uint8Array[] = [];
-    await diffFiles(repository, { objects, before, after, unstored }, {
+    await diffFiles(repository, { objects, before, after, unstored, patchesOnlyText: true }, {
       onPatch(part) {
-        // `git apply` would reject the whole patch for one binary file.
-        if (part.length <= MAX_FILE_BYTES && !Buffer.from(part).includes("\nBinary files ")) {
-          parts.push(part);
-        }
+        if (part.length <= MAX_FILE_BYTES) parts.push(part);
       },
     });
     if (parts.length === 0) return;

@@ -61,6 +61,8 @@ export interface Comparison {
   readonly after: readonly TreeLeaf[];
   /** The blobs that exist only as files of the work tree. */
   readonly unstored?: ReadonlyMap<Oid, Content>;
+  /** Gives `onPatch` nothing for a binary file. `git apply` would reject the whole patch for it. */
+  readonly patchesOnlyText?: boolean;
   /** Fetches the blobs that a partial clone lacks. */
   readonly fetch?: Parameters<typeof withLazyFetch>[1];
 }
@@ -68,7 +70,7 @@ export interface Comparison {
 /** Compares two lists of files. */
 export async function diffFiles(
   repository: Repository,
-  { objects, before, after, unstored, fetch }: Comparison,
+  { objects, before, after, unstored, patchesOnlyText, fetch }: Comparison,
   { signal, onPatch }: DiffOptions,
 ): Promise<DiffDocument["files"]> {
   function blobOf(oid: Oid): Content {
@@ -88,7 +90,7 @@ export async function diffFiles(
     const [old, now] = [contentOf(change.before), contentOf(change.after)];
     const binary = isBinary(old, now, attributes.of(change.path).get("diff"));
     const text = onPatch && !binary ? diffText(readWhole(old), readWhole(now)) : null;
-    onPatch?.(Buffer.from(patchOf(change, text), "latin1"));
+    if (!binary || !patchesOnlyText) onPatch?.(Buffer.from(patchOf(change, text), "latin1"));
     const counts = binary ? [] : text?.changes ?? countChanges(old, now);
     return { binary, counts, bytes: old.size + now.size };
   }
