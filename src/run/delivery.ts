@@ -17,7 +17,7 @@ import { PATCH_FILE } from "./clones.ts";
 import { newestTicket } from "./decide.ts";
 import { firstObstacle, readDependencies, retryDependants } from "./deferral.ts";
 import { provideDependencies } from "./dependencies.ts";
-import { exposeChangedFiles, newFilesIn, type Work, workIn } from "./edits.ts";
+import { newFilesIn, type Work, workIn } from "./edits.ts";
 import { type Ending, runJob, Stopped } from "./job.ts";
 import { readJob } from "./job-text.ts";
 import { isOwnTask, taskOrNull } from "./ownership.ts";
@@ -97,7 +97,6 @@ export async function deliver(
     const hasPatch = earlier !== null && fs.existsSync(patch);
     let before: Work | undefined;
     function noteEnd(hasFailed: boolean): Failure {
-      exposeChangedFiles(clone);
       const after = workIn(clone);
       const newFiles = newFilesIn(clone, record.current.newFiles, before, after);
       const hasWork = stage === "unfinished" || after?.digest !== before?.digest;

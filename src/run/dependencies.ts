@@ -54,8 +54,7 @@ export async function provideDependencies(
     if (!config?.setup || hasEdits && namesFileIn(clone, config.sandbox)) return "";
     const { report } = await installHere(repository, config, {
       ...{ state, url, signal, warn, env: { ...NO_HOOKS, [MARK]: clone } },
-      hasWork: hasEdits,
-      isJob: true,
+      worktree: "job",
       onStart: (command) => options.onProgress?.({ kind: "line", id, text: `running ${command}` }),
     });
     if (report !== "") warnOfFailure(report);

@@ -8,7 +8,6 @@ import type { Repository } from "../git/repository/repository.ts";
 import type { Oid } from "../git/types.ts";
 import { findEdits } from "../git/worktree/edits.ts";
 import { headTree } from "../git/worktree/status.ts";
-import { releaseChangedByProducts } from "../landing/client/commands/warm/by-products.ts";
 import { listedPaths } from "../merge/listed-paths.ts";
 import { treePaths } from "../merge/tree-paths.ts";
 import { hash } from "../platform/hash.ts";
@@ -45,9 +44,6 @@ export const workIn = (clone: string): Work | undefined =>
     const digest = hash("sha256", JSON.stringify([opened.head().oid, paths, contents]));
     return { tree: headTree(opened), paths, digest };
   });
-
-/** A file that the install has made may be the agent's work once it has changed. */
-export const exposeChangedFiles = (clone: string): void => reading(clone, releaseChangedByProducts);
 
 /** Adds the files that one start of the agent has created to those of the starts before it. */
 export function newFilesIn(clone: string, known: string[], before?: Work, after?: Work): string[] {

@@ -149,6 +149,14 @@ scenario("nothing that an install writes can land, and the user's edits stay", a
   assert.deepEqual(changed.error.details.paths, ["kept.js"]);
 });
 
+scenario("a user's file in a large folder that the install has made is committed", async () => {
+  const { main } = project({ script: "mkdir many; touch $(seq -f many/%g 101)" });
+  await here(main);
+  write(main.dir, "many/own", "");
+  await runJson(main, ["commit", "-m", "Work"]);
+  assert.equal(git(main.dir, "show", "--format=", "--name-only"), "many/own");
+});
+
 scenario("a setup runs in the branch's sandbox, and keeps no link to a store", async () => {
   const store = tempDir();
   write(store, "package", "1");

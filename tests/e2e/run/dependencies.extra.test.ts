@@ -24,21 +24,18 @@ scenario("each agent and the caller's hook find whole packages, which do not lan
 });
 
 scenario(
-  "a file that the install has made goes back to the agent once it has changed",
+  "of the paths that an install fills, a job lands those that its agent writes",
   async () => {
     const world = await night(
-      `case $text in
-      *"No ignore rule"*"git add"*) PATH=/usr/bin git add conf; rm data ;;
-      *) echo real > conf; echo row >> data; echo 1 > list ;;
-    esac`,
-      withSetup("for file in conf data stamp; do echo 1 > $file; done"),
+      "mkdir many; echo 1 > same; echo real > conf; echo own > many/own; PATH=/usr/bin git add -A",
+      withSetup(
+        "mkdir many; for file in same conf stamp $(seq -f many/%g 101); do echo 1 > $file; done",
+      ),
     );
     await world.enqueue("a");
     await world.run();
-    assert.deepEqual([world.files(), world.show("conf")], [
-      ["agentq.json", "conf", "list"],
-      "real",
-    ]);
+    assert.deepEqual(world.files(), ["agentq.json", "conf", "list", "many/own", "same"]);
+    assert.deepEqual([world.show("conf"), world.runs()], ["real", ["a job"]]);
   },
 );
 

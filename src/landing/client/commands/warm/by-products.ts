@@ -3,11 +3,11 @@
  *
  *   a changed file, tracked or a job's   is restored, and the changed version goes into the git directory
  *   a new lock file                      is removed, because its user may want to commit one later
- *   a cache or a large new folder        is listed in `info/exclude`
+ *   a cache or a nested repository       is listed in `info/exclude`
  *   another new file that is not ignored stays out while it is unchanged, and then stops a commit
  *
- * Beside work, such a file may have been generated from it, so it stops a commit at once. In a job's clone it is
- * removed beside work, and is otherwise excluded until it changes, because the agent did not ask for the install.
+ * Beside work, such a file may have been generated from it, so it stops a commit at once. A job's agent has not asked
+ * for the install, so there it is removed. Whatever the agent then finds at that path is its own work.
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
@@ -16,23 +16,19 @@ import { writeLeaf } from "../../../../git/checkout/checkout-write.ts";
 import { readSparseIndex } from "../../../../git/index/index-file.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
-import {
-  changedSinceUnignored,
-  noteUnignored,
-  readUnignored,
-} from "../../../../git/worktree/unignored.ts";
+import { noteUnignored } from "../../../../git/worktree/unignored.ts";
 import { fileComparison, unstagedChanges } from "../../../../git/worktree/status.ts";
-import { openWorkTree, parentOf, withFolders } from "../../../../git/worktree/work-tree.ts";
+import { openWorkTree, parentOf } from "../../../../git/worktree/work-tree.ts";
 import { pathText } from "../../../../merge/state.ts";
-import { writingTo } from "../../../../platform/fs/durable.ts";
 import { quietly } from "../../../../platform/quietly.ts";
 import { ignoredPaths, trackedPaths } from "../../../checks/checkouts/ignored-paths.ts";
 import { pathMatcher } from "../../../settings/path-patterns.ts";
 
+/** A job's clone, or a user's worktree whose HEAD the branch has or lacks. */
+export type WorktreeKind = "job" | "on-branch" | "ahead";
+
 type Warn = (text: string) => void;
 
-/** A new folder with more files than this gets one rule. In a smaller one, the user's later files must still count. */
-const MAX_RULES = 100;
 const UNDONE = "agentq-undone";
 
 const indexOf = ({ gitDir, objects }: Repository) =>
@@ -57,22 +53,8 @@ export function untrackedIn(clone: Repository, cache: readonly string[]): string
   return found;
 }
 
-const excludeFileOf = ({ commonDir }: Repository): string => join(commonDir, "info", "exclude");
-
 const ruleFor = (path: string): string =>
   `/${path.replace(/[\\*?[ ]/g, "\\$&").replace(/[\r\n]/g, "?")}\n`;
-
-/** Stops excluding the files that an install has left in a job's clone and that have changed, so a commit asks. @throws `io-error` */
-export function releaseChangedByProducts(clone: Repository): void {
-  const file = excludeFileOf(clone);
-  const rules = (attempt(() => fs.readFileSync(file, "latin1")) ?? "").split(/(?<=\n)/);
-  const excluded = [...readUnignored(clone.gitDir)].filter((path) => rules.includes(ruleFor(path)));
-  const changed = changedSinceUnignored(clone.gitDir, openWorkTree(clone.workTree!), excluded);
-  if (changed.length === 0) return;
-  const lifted = new Set(changed.map(ruleFor));
-  const text = rules.filter((rule) => !lifted.has(rule)).join("");
-  writingTo(file, () => fs.writeFileSync(file, text, "latin1"));
-}
 
 /** Makes git ignore those of the paths that it does not ignore yet. */
 export function excludeFromCommits(clone: Repository, paths: readonly string[], warn: Warn): void {
@@ -87,7 +69,7 @@ export function excludeFromCommits(clone: Repository, paths: readonly string[], 
   }
   const exposed = exposedAmong(paths);
   if (exposed.length === 0) return;
-  const file = excludeFileOf(clone);
+  const file = join(clone.commonDir, "info", "exclude");
   const rules = exposed.map(ruleFor);
   const isWritten = quietly(() => {
     fs.mkdirSync(dirname(file), { recursive: true });
@@ -122,20 +104,19 @@ const editedIn = (clone: Repository): string[] =>
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
- * @param hasWork whether the caller knows of work that the branch lacks
  * @returns a function that returns the new untracked paths
  */
 export function watchByProducts(
   clone: Repository,
-  { cache, locks, hasWork, isJob }: {
+  { cache, locks, worktree }: {
     readonly cache: readonly string[];
     readonly locks: readonly string[];
-    readonly hasWork: boolean;
-    readonly isJob: boolean;
+    readonly worktree: WorktreeKind;
   },
   warn: Warn,
 ): () => string[] {
   const top = clone.workTree!;
+  const isJob = worktree === "job";
   const contentOf = (path: string) => attempt(() => openWorkTree(top).readFile(path)) ?? null;
   const before = new Set(untrackedIn(clone, cache));
   const newFiles = [...before].filter(plainFileTest(clone, cache));
@@ -185,35 +166,23 @@ export function watchByProducts(
 
   return () => {
     undoEdits();
-    const [files, isIgnored] = [openWorkTree(top), ignoredPaths(clone, top)];
+    const files = openWorkTree(top);
     const added = untrackedIn(clone, cache).filter((path) => !before.has(path));
-    const newLocks = added.filter((path) => locks.includes(path) && !isIgnored(pathText(path)));
-    newLocks.forEach((path) => files.remove(path));
-    const others = added.filter((path) => !newLocks.includes(path));
-    const paths = byFolder(others, [...before, ...trackedPaths(clone)]);
-    const plain = paths.filter(plainFileTest(clone, cache));
-    const isBesideWork = hasWork || edits.size + newFiles.length > 0;
-    if (isJob && isBesideWork) plain.forEach((path) => files.remove(path));
-    else noteUnignored(clone.gitDir, plain, isBesideWork ? undefined : files);
-    if (!isJob && plain.length > 0) {
-      warn(`the install has created ${listPaths(plain)}, which no .gitignore covers`);
+    const plain = added.filter(plainFileTest(clone, cache));
+    const removed = new Set(isJob ? plain : plain.filter((path) => locks.includes(path)));
+    for (const path of removed) {
+      files.remove(path);
+      files.pruneEmpty(parentOf(path));
     }
-    const isHidden = (path: string): boolean => isJob && !isBesideWork || !plain.includes(path);
-    excludeFromCommits(clone, paths.filter(isHidden), warn);
-    return others;
+    const others = plain.filter((path) => !locks.includes(path));
+    if (others.length > 0) {
+      const created = `the install has created ${listPaths(others)}, which no .gitignore covers`;
+      warn(isJob ? `${created}. That was removed, so that it does not land with the job` : created);
+    }
+    const isBesideWork = worktree === "ahead" || edits.size + newFiles.length > 0;
+    if (!isJob) noteUnignored(clone.gitDir, others, isBesideWork ? undefined : files);
+    const visible = new Set(plain);
+    excludeFromCommits(clone, added.filter((path) => !visible.has(path)), warn);
+    return added.filter((path) => !removed.has(path));
   };
-}
-
-/** Replaces the files of each large new folder with that folder. */
-function byFolder(added: readonly string[], earlier: readonly string[]): string[] {
-  const known = new Set(["", ...withFolders(earlier.map((path) => ({ path })))]);
-  const outermost = (path: string): string =>
-    known.has(parentOf(path)) ? path : outermost(parentOf(path));
-  const groups = new Map<string, string[]>();
-  for (const path of added) {
-    const folder = outermost(path);
-    if (!groups.has(folder)) groups.set(folder, []);
-    groups.get(folder)!.push(path);
-  }
-  return [...groups].flatMap(([folder, paths]) => paths.length > MAX_RULES ? [folder] : paths);
 }

@@ -40,8 +40,7 @@ export async function warmHere(context: Call<WarmDocument>): Promise<WarmDocumen
   const decoder = new TextDecoder();
   const { steps, report } = await installHere(clone, { ...config, sandbox }, {
     ...{ signal, warn, onStart: (command) => progress.line(`running ${command}`) },
-    hasWork: !isOnBranch,
-    isJob: false,
+    worktree: isOnBranch ? "on-branch" : "ahead",
     state: attempt(() => context.stateDirectory) ?? null,
     url: attempt(() => originUrl(clone, context.remote)) ?? null,
     onOutput: (chunk) => progress.stream(decoder.decode(chunk, { stream: true })),

@@ -33,7 +33,7 @@ import { copyHardLinks } from "../../../checks/installs/shared-stores.ts";
 import type { BranchConfig } from "../../../settings/branch-config.ts";
 import { locksOf } from "../../../settings/install.ts";
 import type { WarmDocument } from "../../../setup/init/schemas.ts";
-import { watchByProducts } from "./by-products.ts";
+import { watchByProducts, type WorktreeKind } from "./by-products.ts";
 import { fingerprintOf, type InstallRecord, readRecord, stateOf, writeRecord } from "./record.ts";
 import { sealedCheckouts } from "./sealed-checkouts.ts";
 import { hasPackages, placeIn, type Step, stepsOf, USUAL_FOLDERS } from "./steps.ts";
@@ -45,10 +45,7 @@ export interface HereOptions {
   readonly state: string | null;
   readonly url: string | null;
   readonly signal: AbortSignal;
-  /** The caller knows of work that the branch lacks. */
-  readonly hasWork: boolean;
-  /** This is a job's clone. */
-  readonly isJob: boolean;
+  readonly worktree: WorktreeKind;
   /** Changes to the commands' environment. */
   readonly env?: Env;
   readonly onOutput?: OnOutput;
@@ -178,8 +175,7 @@ async function runSteps(
     {
       cache: [...USUAL_FOLDERS, ...cache ?? []],
       locks,
-      hasWork: options.hasWork,
-      isJob: options.isJob,
+      worktree: options.worktree,
     },
     options.warn,
   );
