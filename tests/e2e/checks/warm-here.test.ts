@@ -157,6 +157,17 @@ scenario("a user's file in a large folder that the install has made is committed
   assert.equal(git(main.dir, "show", "--format=", "--name-only"), "many/own");
 });
 
+scenario("the files of an earlier install do not count as work", async () => {
+  const { main } = project({ script: "test -e first && touch second || touch first" });
+  await here(main);
+  fs.rmSync(join(main.dir, "node_modules"), { recursive: true });
+  await here(main);
+  write(main.dir, "own", "");
+  await runJson(main, ["commit", "-m", "Work"]);
+  assert.equal(git(main.dir, "show", "--format=", "--name-only"), "own");
+  assert.match(changes(main), /first[^]*second/);
+});
+
 scenario("a setup runs in the branch's sandbox, and keeps no link to a store", async () => {
   const store = tempDir();
   write(store, "package", "1");

@@ -13,7 +13,7 @@ const withSetup = (run: string) => ({
 scenario("each agent and the caller's hook find whole packages, which do not land", async () => {
   const world = await night(
     "grep -q exit node_modules/lint || exit 65; touch $id; echo 'echo $0 >>$MARKS/linted' >node_modules/lint",
-    withSetup("mkdir -p node_modules; echo exit >node_modules/lint; touch generated"),
+    withSetup("mkdir -p node_modules; echo exit >node_modules/lint"),
   );
   write(world.ada.dir, ".git/hooks/pre-commit", "#!/bin/sh\n. node_modules/lint\n");
   fs.chmodSync(join(world.ada.dir, ".git/hooks/pre-commit"), 0o755);
@@ -23,21 +23,28 @@ scenario("each agent and the caller's hook find whole packages, which do not lan
   assert.equal(fs.readFileSync(join(world.marks, "linted"), "utf8").match(/pre-commit/g).length, 2);
 });
 
-scenario(
-  "of the paths that an install fills, a job lands those that its agent writes",
-  async () => {
-    const world = await night(
-      "mkdir many; echo 1 > same; echo real > conf; echo own > many/own; PATH=/usr/bin git add -A",
-      withSetup(
-        "mkdir many; for file in same conf stamp $(seq -f many/%g 101); do echo 1 > $file; done",
-      ),
-    );
-    await world.enqueue("a");
-    await world.run();
-    assert.deepEqual(world.files(), ["agentq.json", "conf", "list", "many/own", "same"]);
-    assert.deepEqual([world.show("conf"), world.runs()], ["real", ["a job"]]);
-  },
-);
+scenario("an install whose files would land is taken back whole", async () => {
+  const world = await night(
+    `test "$(echo *)" = "agentq.json list" || exit 65
+    mkdir many; touch same; echo own > many/own`,
+    withSetup("mkdir -p node_modules many/empty; touch node_modules/a same stamp many/1"),
+  );
+  await world.enqueue("a");
+  await world.run();
+  assert.deepEqual(world.files(), ["agentq.json", "list", "many/own", "same"]);
+});
+
+scenario("a job's file lands in a cache that is not ignored", async () => {
+  const world = await night("mkdir -p vendor; touch vendor/own own", {
+    settings: {
+      setup: { run: "mkdir -p vendor; touch vendor/installed", inputs: ["list"] },
+      cache: ["vendor"],
+    },
+  });
+  await world.enqueue("a");
+  await world.run();
+  assert.deepEqual(world.files(), ["agentq.json", "list", "own", "vendor/own"]);
+});
 
 scenario("a job can repair a broken install, and is told of it", async () => {
   const world = await night(

@@ -6,8 +6,10 @@
  *   a cache or a nested repository       is listed in `info/exclude`
  *   another new file that is not ignored stays out while it is unchanged, and then stops a commit
  *
- * Beside work, such a file may have been generated from it, so it stops a commit at once. A job's agent has not asked
- * for the install, so there it is removed. Whatever the agent then finds at that path is its own work.
+ * Beside work, such a file may have been generated from it, so it stops a commit at once.
+ *
+ * A job's agent has not asked for the install, and nothing would tell its own files from those. So there, an install
+ * that leaves any is taken back whole. A part of it would look complete.
  */
 import fs from "node:fs";
 import { dirname, join } from "node:path";
@@ -16,9 +18,9 @@ import { writeLeaf } from "../../../../git/checkout/checkout-write.ts";
 import { readSparseIndex } from "../../../../git/index/index-file.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
-import { noteUnignored } from "../../../../git/worktree/unignored.ts";
+import { noteUnignored, readUnignored } from "../../../../git/worktree/unignored.ts";
 import { fileComparison, unstagedChanges } from "../../../../git/worktree/status.ts";
-import { openWorkTree, parentOf } from "../../../../git/worktree/work-tree.ts";
+import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
 import { pathText } from "../../../../merge/state.ts";
 import { quietly } from "../../../../platform/quietly.ts";
 import { ignoredPaths, trackedPaths } from "../../../checks/checkouts/ignored-paths.ts";
@@ -34,8 +36,14 @@ const UNDONE = "agentq-undone";
 const indexOf = ({ gitDir, objects }: Repository) =>
   readSparseIndex(join(gitDir, "index"), objects.format);
 
-/** Lists the untracked paths, ignored or not. An ignored folder, a cache or a nested repository is not entered. */
-export function untrackedIn(clone: Repository, cache: readonly string[]): string[] {
+/**
+ * Lists the untracked paths, ignored or not, and apart from them the folders that it has entered.
+ * An ignored folder, a cache or a nested repository is not entered.
+ */
+export function untrackedIn(
+  clone: Repository,
+  cache: readonly string[],
+): { paths: string[]; folders: string[] } {
   const [files, tracked] = [openWorkTree(clone.workTree!), trackedPaths(clone)];
   const [isIgnored, isCache] = [ignoredPaths(clone, files.root, tracked), pathMatcher(cache)];
   const found: string[] = [];
@@ -50,24 +58,27 @@ export function untrackedIn(clone: Repository, cache: readonly string[]): string
       else if (!tracked.has(path)) found.push(path);
     }
   }
-  return found;
+  return { paths: found, folders };
 }
 
 const ruleFor = (path: string): string =>
   `/${path.replace(/[\\*?[ ]/g, "\\$&").replace(/[\r\n]/g, "?")}\n`;
 
+/** Those of the paths that git does not ignore. */
+function exposedAmong(clone: Repository, paths: readonly string[]): string[] {
+  if (paths.length === 0) return [];
+  const files = openWorkTree(clone.workTree!);
+  const isIgnored = ignoredPaths(clone, files.root);
+  // A folder may ignore its own content, as `.venv` does.
+  return paths.filter((path) =>
+    !isIgnored(pathText(files.isDirectory(path) ? `${path}/.gitignore` : path))
+  );
+}
+
 /** Makes git ignore those of the paths that it does not ignore yet. */
 export function excludeFromCommits(clone: Repository, paths: readonly string[], warn: Warn): void {
   const files = openWorkTree(clone.workTree!);
-  function exposedAmong(all: readonly string[]): string[] {
-    if (all.length === 0) return [];
-    const isIgnored = ignoredPaths(clone, files.root);
-    // A folder may ignore its own content, as `.venv` does.
-    return all.filter((path) =>
-      !isIgnored(pathText(files.isDirectory(path) ? `${path}/.gitignore` : path))
-    );
-  }
-  const exposed = exposedAmong(paths);
+  const exposed = exposedAmong(clone, paths);
   if (exposed.length === 0) return;
   const file = join(clone.commonDir, "info", "exclude");
   const rules = exposed.map(ruleFor);
@@ -75,7 +86,7 @@ export function excludeFromCommits(clone: Repository, paths: readonly string[], 
     fs.mkdirSync(dirname(file), { recursive: true });
     fs.appendFileSync(file, `\n${rules.join("")}`, "latin1");
     // An exception in a .gitignore overrides that file.
-    noteUnignored(clone.gitDir, exposedAmong(exposed).flatMap(filesBelow), files);
+    noteUnignored(clone.gitDir, exposedAmong(clone, exposed).flatMap(filesBelow), files);
   });
   warn(
     isWritten
@@ -104,22 +115,27 @@ const editedIn = (clone: Repository): string[] =>
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
- * @returns a function that returns the new untracked paths
+ * @param usualFolders the names of folders that hold nothing but packages
+ * @param declared the `cache` of the settings
+ * @returns a function that returns the new untracked paths, or null if it has taken the install back
  */
 export function watchByProducts(
   clone: Repository,
-  { cache, locks, worktree }: {
-    readonly cache: readonly string[];
+  { usualFolders, declared, locks, worktree }: {
+    readonly usualFolders: readonly string[];
+    readonly declared: readonly string[];
     readonly locks: readonly string[];
     readonly worktree: WorktreeKind;
   },
   warn: Warn,
-): () => string[] {
+): () => string[] | null {
   const top = clone.workTree!;
   const isJob = worktree === "job";
   const contentOf = (path: string) => attempt(() => openWorkTree(top).readFile(path)) ?? null;
-  const before = new Set(untrackedIn(clone, cache));
-  const newFiles = [...before].filter(plainFileTest(clone, cache));
+  const cache = [...usualFolders, ...declared];
+  const earlier = untrackedIn(clone, cache);
+  const before = new Set([...earlier.paths, ...earlier.folders]);
+  const newFiles = earlier.paths.filter(plainFileTest(clone, cache));
   // In a job's clone, those are all the agent's.
   const own = [...editedIn(clone), ...isJob ? newFiles : []];
   const edits = new Map(own.map((path) => [path, contentOf(path)]));
@@ -167,22 +183,34 @@ export function watchByProducts(
   return () => {
     undoEdits();
     const files = openWorkTree(top);
-    const added = untrackedIn(clone, cache).filter((path) => !before.has(path));
-    const plain = added.filter(plainFileTest(clone, cache));
-    const removed = new Set(isJob ? plain : plain.filter((path) => locks.includes(path)));
-    for (const path of removed) {
-      files.remove(path);
-      files.pruneEmpty(parentOf(path));
+    const { paths, folders } = untrackedIn(clone, cache);
+    const isNew = (path: string): boolean => !before.has(path);
+    const newLocks = exposedAmong(
+      clone,
+      paths.filter((path) => isNew(path) && locks.includes(path)),
+    );
+    newLocks.forEach((path) => files.remove(path));
+    const added = paths.filter((path) => isNew(path) && !newLocks.includes(path));
+    const isUsual = pathMatcher(usualFolders);
+    const strays = isJob
+      ? exposedAmong(clone, added).filter((path) => !isUsual(path, files.isDirectory(path)))
+      : added.filter(plainFileTest(clone, cache));
+    const created = `the install has created ${listPaths(strays)}, which no .gitignore covers`;
+    if (isJob && strays.length > 0) {
+      added.forEach((path) => files.remove(path));
+      folders.filter(isNew).reverse().forEach((folder) => files.removeIfEmpty(folder));
+      warn(`${created}. That would land with the job, so the install was taken back`);
+      return null;
     }
-    const others = plain.filter((path) => !locks.includes(path));
-    if (others.length > 0) {
-      const created = `the install has created ${listPaths(others)}, which no .gitignore covers`;
-      warn(isJob ? `${created}. That was removed, so that it does not land with the job` : created);
+    if (strays.length > 0) {
+      const noted = readUnignored(clone.gitDir);
+      const isBesideWork = worktree === "ahead" || edits.size > 0 ||
+        newFiles.some((path) => !noted.has(path));
+      noteUnignored(clone.gitDir, strays, isBesideWork ? undefined : files);
+      warn(created);
     }
-    const isBesideWork = worktree === "ahead" || edits.size + newFiles.length > 0;
-    if (!isJob) noteUnignored(clone.gitDir, others, isBesideWork ? undefined : files);
-    const visible = new Set(plain);
+    const visible = new Set(strays);
     excludeFromCommits(clone, added.filter((path) => !visible.has(path)), warn);
-    return added.filter((path) => !removed.has(path));
+    return added;
   };
 }

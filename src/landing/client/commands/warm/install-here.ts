@@ -173,7 +173,8 @@ async function runSteps(
   const tidy = watchByProducts(
     clone,
     {
-      cache: [...USUAL_FOLDERS, ...cache ?? []],
+      usualFolders: USUAL_FOLDERS,
+      declared: cache ?? [],
       locks,
       worktree: options.worktree,
     },
@@ -197,7 +198,8 @@ async function runSteps(
     const added = tidy();
     const place = placeIn(clone);
     const folders = due.flatMap((step) => step.folders(place));
-    if (!isCopied || due.length > dueOfNode.length) {
+    if (added === null) outcomes.clear();
+    else if (!isCopied || due.length > dueOfNode.length) {
       copyHardLinks(place, [...new Set([...folders, ...added])]);
     }
     writeRecord(clone, recordAfter(place, record, due, outcomes));

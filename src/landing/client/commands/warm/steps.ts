@@ -82,7 +82,7 @@ function stepOfSetup(clone: Repository, { run, inputs }: Setup, cache: readonly 
     folders: ({ files }) => [
       ...new Set([
         ...USUAL_FOLDERS,
-        ...untrackedIn(clone, cache).filter((path) => isCache(path, files.isDirectory(path))),
+        ...untrackedIn(clone, cache).paths.filter((path) => isCache(path, files.isDirectory(path))),
       ]),
     ],
     recipe(place) {
