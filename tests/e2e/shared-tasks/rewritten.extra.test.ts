@@ -4,7 +4,7 @@ import assert from "node:assert/strict";
 import { git } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
-import { BROKEN_STACK, FIX, hintAfter, SUBMIT } from "./steps.ts";
+import { BROKEN_STACK, FIX, hintAfter, SUBMIT, withFixedDate } from "./steps.ts";
 
 const story = (name, body) => scenario(name, () => withWorld(body));
 const RESOLVE = "printf 'Ben\\nOne\\n' > list";
@@ -171,6 +171,18 @@ story(
     await ada(`save Two one.c; ${SUBMIT}; agentq sync; echo Three >> list; save Three; ${SUBMIT}`);
     await ada(`agentq wait || agentq reopen 3; ${FIX}; ${SUBMIT}; agentq wait`);
     assert.deepEqual(titles(), ["Start", "Ben", "One", "Two", "Three"]);
+  },
+);
+
+story(
+  "a repair that repeats a merge of the task above it is not built on that task",
+  async (world) => {
+    const { ada, ben, titles } = world;
+    const at = withFixedDate();
+    await ben("save Ben ben; git push -q");
+    await ada(at(`save One one.c; ${SUBMIT}; agentq sync; save Two two; ${SUBMIT}`));
+    await ada(at(`agentq wait || agentq reopen 0; ${FIX}; ${SUBMIT}; agentq wait`));
+    assert.deepEqual(titles(), ["Ben", "One", "Two"]);
   },
 );
 

@@ -21,3 +21,9 @@ export const requiring = (version: string): string =>
 /** Enters a clone that has a state directory of its own, and makes it if it is new. */
 export const container = (name: string, url: string, flags = "--depth 1"): string =>
   `export AGENTQ_STATE=~/${name}.state; test -d ~/${name} || agentq clone ${url} ~/${name} ${flags} --quiet >/dev/null; cd ~/${name}`;
+
+/** Returns a function that gives every commit of a script the present second as its date. */
+export function withFixedDate(): (script: string) => string {
+  const now = `"${Math.floor(Date.now() / 1000)} +0000"`;
+  return (script) => `export GIT_AUTHOR_DATE=${now} GIT_COMMITTER_DATE=${now}; ${script}`;
+}

@@ -176,7 +176,7 @@ export function findHoldings(
   search: Search,
 ): { holdings: Holding[]; fresh: Oid[] } {
   if (tasks.length === 0) return { holdings: [], fresh: [...search.commits] };
-  const owned = withInserted(clone, ownersOf(clone, tasks, search));
+  const owned = withInserted(clone, withoutLoneMerges(clone, ownersOf(clone, tasks, search)));
   const holdings = [...groupBy(owned.toReversed(), ({ task }) => task)].reverse()
     .flatMap(([task, own]) =>
       task === undefined ? [] : [{
@@ -248,6 +248,14 @@ function ownersOf(clone: Repository, tasks: readonly Task[], search: Search): Ow
 const hasLanded = (task: Task): boolean => taskState(task) === "landed";
 const unlessLanded = (task: Task | undefined): Task | undefined =>
   task && !hasLanded(task) ? task : undefined;
+
+/** A merge of the branch is none of a task's changes. Within one second, a repair makes the very same merge again. */
+function withoutLoneMerges(clone: Repository, owned: readonly Owned[]): Owned[] {
+  const isHeld = ({ oid, task, form }: Owned): boolean =>
+    form !== "same" || oid === task?.head || !isMerge(clone, oid);
+  const held = new Set(owned.filter(isHeld).map(({ task }) => task));
+  return owned.map((one) => held.has(one.task) ? one : { oid: one.oid, task: undefined });
+}
 
 /** A new commit that a task was rebased onto amends the task below it, or else that task. */
 function withInserted(clone: Repository, owned: readonly Owned[]): Owned[] {
