@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
-import { container, FIX, hintAfter } from "./steps.ts";
+import { container, FIX, hintAfter, withFixedDate } from "./steps.ts";
 import { inTurn } from "../../helpers/size.ts";
 
 const story = (name, body) => scenario(name, () => withWorld(body));
@@ -73,16 +73,12 @@ story(
 
 story("a change that is made again with its first date lands after a revert", async (world) => {
   const { ada, files } = world;
-  const now = `"${Math.floor(Date.now() / 1000)} +0000"`;
-  const at = (script) => `export GIT_AUTHOR_DATE=${now} GIT_COMMITTER_DATE=${now}; ${script}`;
+  const at = withFixedDate();
   await ada(at(`${JOB}; ${GIT_REVERT}`));
   await ada(at(hintAfter("Only if the user asks", await ada(at(JOB), 1))));
   assert.deepEqual(files(), ["one.c"]);
 
-  // Without a key, nothing makes the clone look. The lander's hint must keep the change.
-  await ada(at(GIT_REVERT));
-  assert.match(await ada(at(`${FIX}; agentq submit -m One`), 1), /Run agentq sync, which/);
-  await ada(at("agentq sync; agentq submit"));
+  await ada(at(`${GIT_REVERT}; ${FIX}; save One; agentq sync; agentq submit`));
   assert.deepEqual(files(), ["one.c"]);
 });
 

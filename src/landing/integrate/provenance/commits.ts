@@ -71,6 +71,22 @@ export const fingerprint = ({ author, message }: Summary): string => `${author}\
 export const isRewritten = ({ authoredAt, committer }: Summary): boolean =>
   identitySeconds(committer) !== authoredAt;
 
+/** How many commits below one are compared with it. */
+const MAX_BELOW = 64;
+
+/** Whether one of the commit's first parents has its author, author date and subject. */
+export function followsItsTwin(objects: CommitReader, commit: Oid): boolean {
+  const { author, authoredAt, subject } = summaryOf(objects, commit);
+  let [oid] = parentsOf(objects, commit);
+  for (let depth = 0; oid && objects.has(oid) && depth < MAX_BELOW; depth++) {
+    if (commitInfo(objects, oid).time < authoredAt) break;
+    const below = summaryOf(objects, oid);
+    if (below.author === author && below.subject === subject) return true;
+    [oid] = parentsOf(objects, oid);
+  }
+  return false;
+}
+
 export const emailOf = ({ author }: Summary): string => parseIdentity(author).email.toLowerCase();
 
 /** The tree of the commit's first parent. */
