@@ -186,6 +186,15 @@ story(
   },
 );
 
+story("a cancelled task's edit in a merge does not land with the next task", async (world) => {
+  const { ada, ben } = world;
+  await ben("save Ben ben; git push -q");
+  await ada(`save One one; ${SUBMIT}; agentq sync
+    touch extra; git add extra; git commit -q --amend --no-edit
+    save Two two; ${SUBMIT}; agentq cancel 1; git reset -q --hard HEAD^`);
+  assert.match(await ada("save Three three; agentq submit", 1), /nothing was queued/);
+});
+
 story(
   "tasks stay apart on a stack whose repair by a stranger has partly landed",
   async ({ ada, ben, titles }) => {

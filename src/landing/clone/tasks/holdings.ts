@@ -176,7 +176,10 @@ export function findHoldings(
   search: Search,
 ): { holdings: Holding[]; fresh: Oid[] } {
   if (tasks.length === 0) return { holdings: [], fresh: [...search.commits] };
-  const owned = withInserted(clone, withoutLoneMerges(clone, ownersOf(clone, tasks, search)));
+  const owned = withInserted(
+    clone,
+    withoutLoneMerges(ownersOf(clone, tasks, search), search.history),
+  );
   const holdings = [...groupBy(owned.toReversed(), ({ task }) => task)].reverse()
     .flatMap(([task, own]) =>
       task === undefined ? [] : [{
@@ -249,10 +252,9 @@ const hasLanded = (task: Task): boolean => taskState(task) === "landed";
 const unlessLanded = (task: Task | undefined): Task | undefined =>
   task && !hasLanded(task) ? task : undefined;
 
-/** A merge of the branch is none of a task's changes. Within one second, a repair makes the very same merge again. */
-function withoutLoneMerges(clone: Repository, owned: readonly Owned[]): Owned[] {
-  const isHeld = ({ oid, task, form }: Owned): boolean =>
-    form !== "same" || oid === task?.head || !isMerge(clone, oid);
+/** An unedited merge is none of a task's changes. Within one second, a repair makes the very same merge again. */
+function withoutLoneMerges(owned: readonly Owned[], { merged }: CloneHistory): Owned[] {
+  const isHeld = ({ oid, task }: Owned): boolean => oid === task?.head || !merged.has(oid);
   const held = new Set(owned.filter(isHeld).map(({ task }) => task));
   return owned.map((one) => held.has(one.task) ? one : { oid: one.oid, task: undefined });
 }
