@@ -6,7 +6,9 @@ import fs from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { attempt } from "../errors.ts";
 import { openRepository } from "../git/repository/repository.ts";
+import { hasUnstagedWork } from "../landing/client/commands/warm/by-products.ts";
 import { installHere } from "../landing/client/commands/warm/install-here.ts";
+import { USUAL_FOLDERS } from "../landing/client/commands/warm/steps.ts";
 import { branchConfigAt } from "../landing/settings/branch-config.ts";
 import { failureReason, PauseRequest } from "../queuefs/worker/reason.ts";
 import { endProcesses, MARK } from "./processes.ts";
@@ -52,6 +54,8 @@ export async function provideDependencies(
     const config = attempt(() => branchConfigAt(repository.objects, tip));
     const hasEdits = branch !== undefined || job.briefing !== "";
     if (!config?.setup || hasEdits && namesFileIn(clone, config.sandbox)) return "";
+    // An install could undo those edits, and their agent has had its packages.
+    if (hasUnstagedWork(repository, USUAL_FOLDERS)) return "";
     const { report } = await installHere(repository, config, {
       ...{ state, url, signal, warn, env: { ...NO_HOOKS, [MARK]: clone } },
       worktree: "job",

@@ -46,6 +46,16 @@ scenario("a job's file lands in a cache that is not ignored", async () => {
   assert.deepEqual(world.files(), ["agentq.json", "list", "own", "vendor/own"]);
 });
 
+scenario("no install runs over the edits of a job that goes on", async () => {
+  const world = await night(
+    "if once paused; then rm list; echo own > conf; exit 75; fi",
+    withSetup("test -e list || echo new > list; echo default > conf"),
+  );
+  await world.enqueue("a");
+  await world.run();
+  assert.deepEqual([world.files(), world.show("conf")], [["agentq.json", "conf"], "own"]);
+});
+
 scenario("a job can repair a broken install, and is told of it", async () => {
   const world = await night(
     `case $prompt in *"could not be installed"*"no such package"*) echo 1 >list ;; esac`,

@@ -1,7 +1,7 @@
 /**
  * Keeps what an install writes into a worktree out of its commits.
  *
- *   a changed file, tracked or a job's   is restored, and the changed version goes into the git directory
+ *   a tracked file that it has changed   is restored, and the changed version goes into the git directory
  *   a new lock file                      is removed, because its user may want to commit one later
  *   a cache or a nested repository       is listed in `info/exclude`
  *   another new file that is not ignored stays out while it is unchanged, and then stops a commit
@@ -112,33 +112,30 @@ const editedIn = (clone: Repository): string[] =>
   [...unstagedChanges(clone, clone.workTree!, indexOf(clone))]
     .filter(({ kind }) => kind !== "filtered").map(({ path }) => path);
 
+/** Whether a commit would take something that the index lacks. */
+export const hasUnstagedWork = (clone: Repository, cache: readonly string[]): boolean =>
+  editedIn(clone).length > 0 || untrackedIn(clone, cache).paths.some(plainFileTest(clone, cache));
+
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
- * @param usualFolders the names of folders that hold nothing but packages
- * @param declared the `cache` of the settings
  * @returns a function that returns the new untracked paths, or null if it has taken the install back
  */
 export function watchByProducts(
   clone: Repository,
-  { usualFolders, declared, locks, worktree }: {
-    readonly usualFolders: readonly string[];
-    readonly declared: readonly string[];
+  { cache, locks, worktree }: {
+    readonly cache: readonly string[];
     readonly locks: readonly string[];
     readonly worktree: WorktreeKind;
   },
   warn: Warn,
 ): () => string[] | null {
   const top = clone.workTree!;
-  const isJob = worktree === "job";
   const contentOf = (path: string) => attempt(() => openWorkTree(top).readFile(path)) ?? null;
-  const cache = [...usualFolders, ...declared];
   const earlier = untrackedIn(clone, cache);
   const before = new Set([...earlier.paths, ...earlier.folders]);
   const newFiles = earlier.paths.filter(plainFileTest(clone, cache));
-  // In a job's clone, those are all the agent's.
-  const own = [...editedIn(clone), ...isJob ? newFiles : []];
-  const edits = new Map(own.map((path) => [path, contentOf(path)]));
+  const edits = new Map(editedIn(clone).map((path) => [path, contentOf(path)]));
 
   function undoEdits(): void {
     const index = indexOf(clone);
@@ -191,12 +188,9 @@ export function watchByProducts(
     );
     newLocks.forEach((path) => files.remove(path));
     const added = paths.filter((path) => isNew(path) && !newLocks.includes(path));
-    const isUsual = pathMatcher(usualFolders);
-    const strays = isJob
-      ? exposedAmong(clone, added).filter((path) => !isUsual(path, files.isDirectory(path)))
-      : added.filter(plainFileTest(clone, cache));
+    const strays = added.filter(plainFileTest(clone, cache));
     const created = `the install has created ${listPaths(strays)}, which no .gitignore covers`;
-    if (isJob && strays.length > 0) {
+    if (worktree === "job" && strays.length > 0) {
       added.forEach((path) => files.remove(path));
       folders.filter(isNew).reverse().forEach((folder) => files.removeIfEmpty(folder));
       warn(`${created}. That would land with the job, so the install was taken back`);

@@ -173,8 +173,8 @@ async function runSteps(
   const tidy = watchByProducts(
     clone,
     {
-      usualFolders: USUAL_FOLDERS,
-      declared: cache ?? [],
+      // A job may be meant to add files to a cache that is not ignored.
+      cache: options.worktree === "job" ? USUAL_FOLDERS : [...USUAL_FOLDERS, ...cache ?? []],
       locks,
       worktree: options.worktree,
     },
