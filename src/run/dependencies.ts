@@ -18,6 +18,9 @@ import type { Run } from "./run.ts";
 /** A job's clone runs the caller's hooks, so the project's installers need add none. */
 const NO_HOOKS = { HUSKY: "0", SKIP_INSTALL_SIMPLE_GIT_HOOKS: "1" };
 
+const NOT_INSTALLED =
+  "\n\nagentq: nothing was installed this time, because the clone has uncommitted edits. Its packages may be missing or outdated.";
+
 /** Such a sandbox is no protection once an agent could edit that file. */
 const namesFileIn = (clone: string, sandbox: readonly string[]): boolean =>
   sandbox.some((word) =>
@@ -54,8 +57,8 @@ export async function provideDependencies(
     const config = attempt(() => branchConfigAt(repository.objects, tip));
     const hasEdits = branch !== undefined || job.briefing !== "";
     if (!config?.setup || hasEdits && namesFileIn(clone, config.sandbox)) return "";
-    // An install could undo those edits, and their agent has had its packages.
-    if (hasUnstagedWork(repository, USUAL_FOLDERS)) return "";
+    // An install could undo those edits.
+    if (hasUnstagedWork(repository, USUAL_FOLDERS)) return NOT_INSTALLED;
     const { report } = await installHere(repository, config, {
       ...{ state, url, signal, warn, env: { ...NO_HOOKS, [MARK]: clone } },
       worktree: "job",

@@ -168,6 +168,24 @@ scenario("the files of an earlier install do not count as work", async () => {
   assert.match(changes(main), /first[^]*second/);
 });
 
+scenario(
+  "an install changes neither a resolution nor a file that is about to be added",
+  async () => {
+    const { main } = project({ files: { conf: "0" }, script: "echo 0 | tee conf intended" });
+    git(main.dir, "branch", "side");
+    agentCommit(main, { conf: "ours" });
+    git(main.dir, "checkout", "-q", "side");
+    agentCommit(main, { conf: "theirs" });
+    assert.throws(() => git(main.dir, "merge", "main"));
+    write(main.dir, "conf", "both");
+    write(main.dir, "intended", "own");
+    git(main.dir, "add", "-N", "intended");
+    await here(main);
+    assert.deepEqual([read(main, "conf"), read(main, "intended")], ["both", "own"]);
+    assert.equal(read(main, ".git/agentq-undone/conf"), "0\n");
+  },
+);
+
 scenario("a setup runs in the branch's sandbox, and keeps no link to a store", async () => {
   const store = tempDir();
   write(store, "package", "1");

@@ -107,10 +107,16 @@ function plainFileTest(clone: Repository, cache: readonly string[]): (path: stri
   return (path) => !files.isDirectory(path) && !isCache(path) && !isIgnored(pathText(path));
 }
 
-/** The tracked files that differ from the index. */
-const editedIn = (clone: Repository): string[] =>
-  [...unstagedChanges(clone, clone.workTree!, indexOf(clone))]
-    .filter(({ kind }) => kind !== "filtered").map(({ path }) => path);
+/** The tracked files whose content the index lacks, apart from those in conflict. */
+function editedIn(clone: Repository): string[] {
+  const index = indexOf(clone);
+  return [
+    ...[...unstagedChanges(clone, clone.workTree!, index)].filter(({ kind }) =>
+      kind !== "filtered"
+    ),
+    ...index.entries.filter(({ intentToAdd }) => intentToAdd),
+  ].map(({ path }) => path);
+}
 
 /** Whether a commit would take something that the index lacks. */
 export const hasUnstagedWork = (clone: Repository, cache: readonly string[]): boolean =>
@@ -135,7 +141,10 @@ export function watchByProducts(
   const earlier = untrackedIn(clone, cache);
   const before = new Set([...earlier.paths, ...earlier.folders]);
   const newFiles = earlier.paths.filter(plainFileTest(clone, cache));
-  const edits = new Map(editedIn(clone).map((path) => [path, contentOf(path)]));
+  const conflicted = indexOf(clone).entries.filter(({ stage }) => stage > 0).map(({ path }) =>
+    path
+  );
+  const edits = new Map([...editedIn(clone), ...conflicted].map((path) => [path, contentOf(path)]));
 
   function undoEdits(): void {
     const index = indexOf(clone);
@@ -188,7 +197,10 @@ export function watchByProducts(
     );
     newLocks.forEach((path) => files.remove(path));
     const added = paths.filter((path) => isNew(path) && !newLocks.includes(path));
-    const strays = added.filter(plainFileTest(clone, cache));
+    const isCache = pathMatcher(cache);
+    const strays = worktree === "job"
+      ? exposedAmong(clone, added).filter((path) => !isCache(path, files.isDirectory(path)))
+      : added.filter(plainFileTest(clone, cache));
     const created = `the install has created ${listPaths(strays)}, which no .gitignore covers`;
     if (worktree === "job" && strays.length > 0) {
       added.forEach((path) => files.remove(path));
