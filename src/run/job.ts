@@ -168,7 +168,13 @@ export async function runJob(context: JobContext): Promise<Ending> {
     record.update({ stage: "running", ticket, repairs });
     const { result } = await use((client) => client.show(task.ticket));
     const reopened = await reopen(task);
-    if (reopened === null) return record.update({ stage: "idle", repairs: repairs - 1 });
+    if (reopened === null) {
+      // A clone whose open repair another has overtaken can never reopen the task, but a new one can.
+      const now = await readTask();
+      const isSpoiled = newestTicket(now) === ticket && now?.needs === "repair" &&
+        now.claimedBy === null;
+      return record.update({ stage: "idle", repairs: repairs - 1, isSpoiled });
+    }
     const request = task.ended?.reason?.startsWith(CHANGES_REQUESTED) ? task.ended.reason : null;
     record.update({ briefing: afterRefusal(reopened, result, request), remark: "" });
     await runAgent(task);
