@@ -1,7 +1,7 @@
 /** `run --status`: a table of the jobs, or all that is known about one. */
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
-import { stateOf } from "../../src/run/report.ts";
+import { stateOf } from "../../src/run/show/report.ts";
 import { shortReason } from "../commands/queue/common.ts";
 import { escapeLine } from "./escape.ts";
 import { describeCounts, namerOf } from "./run.ts";

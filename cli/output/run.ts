@@ -2,7 +2,7 @@
 import { counted } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
-import { OUTCOME_WORDS } from "../../src/run/report.ts";
+import { OUTCOME_WORDS } from "../../src/run/show/report.ts";
 import { shortReason } from "../commands/queue/common.ts";
 import { escapeLine } from "./escape.ts";
 

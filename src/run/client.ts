@@ -7,7 +7,7 @@ import {
 } from "../landing/client/commands/mod.ts";
 
 export const readJobs: JobReader = async (context, branch) =>
-  await (await import("./overview.ts")).jobRows(context, branch);
+  await (await import("./show/overview.ts")).jobRows(context, branch);
 
 /**
  * Opens a client for the landing queue. It does not contact the origin yet.

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { openBackend } from "../../src/queuefs/open.ts";
-import { dependenciesOf } from "../../src/run/after-lines.ts";
-import { createDeferrals, readDependencies } from "../../src/run/deferral.ts";
-import { readJob } from "../../src/run/job-text.ts";
+import { dependenciesOf } from "../../src/run/job/after-lines.ts";
+import { createDeferrals, readDependencies } from "../../src/run/worker/deferral.ts";
+import { readJob } from "../../src/run/job/job-text.ts";
 
 const isKnown = (id: string) => Promise.resolve(["db", "api", "v1.2"].includes(id));
 

@@ -1,7 +1,7 @@
 /** Whose fault a failure of the agent is. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { createBlame, patienceMs } from "../../src/run/blame.ts";
+import { createBlame, patienceMs } from "../../src/run/rules/blame.ts";
 
 const HOUR = 3600_000;
 

@@ -5,10 +5,10 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { withNote } from "../../src/queuefs/note.ts";
-import { takeBlockedText } from "../../src/run/blocked.ts";
-import { afterBlock, afterRefusal, promptOf } from "../../src/run/briefing.ts";
-import { digestOf } from "../../src/run/job-text.ts";
-import { lastWordsIn, logPathOf, openLog, pruneLogs } from "../../src/run/logs.ts";
+import { takeBlockedText } from "../../src/run/agent/blocked.ts";
+import { afterBlock, afterRefusal, promptOf } from "../../src/run/agent/briefing.ts";
+import { digestOf } from "../../src/run/job/job-text.ts";
+import { lastWordsIn, logPathOf, openLog, pruneLogs } from "../../src/run/agent/logs.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
 const MIB = 1024 * 1024;

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { test } from "node:test";
-import { inClone } from "../../src/run/clones.ts";
-import { workOutsideHead } from "../../src/run/stray-work.ts";
+import { inClone } from "../../src/run/clone/clones.ts";
+import { workOutsideHead } from "../../src/run/clone/stray-work.ts";
 import { gitEnv, makeRepo } from "../helpers/git.ts";
 
 function straysAfter(script: string): string[] {

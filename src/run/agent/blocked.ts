@@ -1,0 +1,44 @@
+/** An agent says that it cannot finish by writing a file. The clone ignores that file, so it never lands. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../errors.ts";
+import { writingTo } from "../../platform/fs/durable.ts";
+import { readHead } from "../../queuefs/binary.ts";
+import { excerpt, PermanentFailure, withSummary } from "../../queuefs/worker/reason.ts";
+
+export const BLOCKED_FILE = ".agentq-blocked";
+
+const MAX_BYTES = 64 * 1024;
+const MAX_WORDS = 1900;
+const UNSEARCHED: readonly string[] = [".git", "node_modules"];
+
+export class Blocked extends PermanentFailure {
+  readonly words: string;
+
+  /** @param words are redacted already */
+  constructor(words: string) {
+    const kept = excerpt(words.replace(/\r\n?/g, "\n").trim(), MAX_WORDS) || "it gave no reason";
+    super(`the agent is blocked: ${kept}`);
+    this.words = kept;
+    withSummary(this, "the agent is blocked");
+  }
+}
+
+/** An agent may have changed its directory before it wrote the file. */
+function* blockedFilesIn(directory: string): Generator<string> {
+  for (const entry of attempt(() => fs.readdirSync(directory, { withFileTypes: true })) ?? []) {
+    const path = join(directory, entry.name);
+    if (entry.name === BLOCKED_FILE) yield path;
+    else if (entry.isDirectory() && !UNSEARCHED.includes(entry.name)) yield* blockedFilesIn(path);
+  }
+}
+
+/** Removes the clone's files of that name, and returns their text. Null if there is none. */
+export function takeBlockedText(clone: string): string | null {
+  const texts = [...blockedFilesIn(clone)].map((path) => {
+    const bytes = fs.lstatSync(path).isFile() ? readHead(path, MAX_BYTES)?.head : undefined;
+    writingTo(path, () => fs.rmSync(path, { recursive: true }));
+    return new TextDecoder().decode(bytes);
+  });
+  return texts.length === 0 ? null : texts.join("\n");
+}

@@ -1,0 +1,91 @@
+/** What an agent reads on its standard input. */
+import {
+  describeMeanwhile,
+  REASONS,
+  splitReport,
+} from "../../landing/client/commands/presentation.ts";
+import type { ResultDocument, TaskDocument } from "../../landing/client/commands/schemas.ts";
+import { isJson } from "../../queuefs/note.ts";
+import { BLOCKED_FILE } from "./blocked.ts";
+import { PATCH_FILE } from "../clone/clones.ts";
+import type { JobRecord } from "../worker/records.ts";
+
+const RULES: readonly string[] = [
+  "When you exit, all files in this directory are submitted for you, so delete scratch files. Unless this prompt asks for it, you need not commit or run agentq, even if the project's instructions say so. Do not push.",
+  `If you cannot finish, write why, or your question, into the file ${BLOCKED_FILE} here. Then nothing lands.`,
+];
+
+/** The reports of these refusals only name steps that are not the agent's. */
+const UNINFORMATIVE: readonly string[] = [REASONS.merge, REASONS.cancelled, REASONS.approval];
+
+const EARLIER_EDITS =
+  `An earlier attempt ended early. Its edits are not applied, but you can reuse them from the file ${PATCH_FILE} here, which does not land.`;
+
+export const INTERRUPTED = "An earlier run was interrupted. Its edits are in this directory.";
+
+export const afterBlock = (words: string): string =>
+  `An earlier run was blocked. Any edits that it made are in this directory. It wrote:\n${words}`;
+
+/**
+ * The agent may be a script that reads the job as data. So what we add to every prompt comes last, in lines that are
+ * comments to a shell and easy to drop. JSON gets none.
+ */
+export function promptOf(
+  { briefing, remark, hasPatch }: Pick<JobRecord, "briefing" | "remark"> & { hasPatch: boolean },
+  text: string,
+  notes = "",
+): string {
+  const job = briefing === "" ? text : `${briefing}\n\nThe job was:\n${text}`;
+  if (isJson(job)) return job;
+  const lines = [
+    ...remark === "" ? [] : remark.split("\n"),
+    ...hasPatch ? [EARLIER_EDITS] : [],
+    ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
+    ...RULES,
+  ].map((line) => `# agentq: ${line}\n`);
+  return `${job}${job.endsWith("\n") ? "" : "\n"}\n${lines.join("")}`;
+}
+
+/** The steps after a failed check are not the agent's. Those after a finding say how to accept it. */
+const reportOf = (result: ResultDocument): string =>
+  result.reason === REASONS.verify || result.reason === REASONS.timeout
+    ? splitReport(result).body
+    : result.report.trimEnd();
+
+/** @param request the words of a reviewer who has asked for changes */
+export function afterRefusal(
+  { conflicts }: TaskDocument,
+  result: ResultDocument | null,
+  request: string | null,
+): string {
+  const lines = conflicts.map(({ path, message, lines = [] }) =>
+    `${path}: ${lines.length > 0 ? `lines ${lines.join(", ")}` : message}`
+  );
+  return [
+    request === null
+      ? `The change for this job has not landed: ${result?.reason ?? "it was withdrawn"}.`
+      : `The change for this job has not landed, because it was sent back.\n${request}`,
+    ...describeMeanwhile(result?.changedMeanwhile),
+    ...result && !UNINFORMATIVE.includes(result.reason) ? [reportOf(result)] : [],
+    ...lines.length > 0 ? ["Resolve these conflicts with the branch:", ...lines] : [],
+    "This directory has the change. Repair it.",
+  ].join("\n");
+}
+
+/** Why `submit` has stopped. It has no error's hint, because those are for somebody who runs agentq. */
+export interface Stop {
+  readonly message: string;
+  readonly detail?: string | undefined;
+}
+
+export const afterStop = ({ message, detail }: Stop): string =>
+  [`The change for this job could not be submitted: ${message}`, detail, "Repair it."]
+    .filter(Boolean).join("\n");
+
+export const afterStrayWork = (places: readonly string[]): string =>
+  afterStop({
+    message: `only the files in this directory land, but there is also work in ${
+      places.join(", ")
+    }`,
+    detail: "Bring what the job needs into this directory. Then remove each of those.",
+  });

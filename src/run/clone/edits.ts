@@ -1,0 +1,69 @@
+/** Measures what an agent has done to its clone. A clone that the agent has damaged gives no answer, and no error. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { attempt } from "../../errors.ts";
+import { parseCommit } from "../../git/objects/commit.ts";
+import { pathFromBytes } from "../../git/paths/quote.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { Oid } from "../../git/types.ts";
+import { findEdits } from "../../git/worktree/edits.ts";
+import { headTree } from "../../git/worktree/status.ts";
+import { listedPaths } from "../../merge/listed-paths.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
+import { hash } from "../../platform/hash.ts";
+import { inClone } from "./clones.ts";
+
+/** A larger file is compared by its size. */
+const MAX_COMPARED_BYTES = 1024 * 1024;
+const MAX_NEW_FILES = 100;
+
+export interface Work {
+  /** The tree of HEAD. */
+  readonly tree: Oid;
+  /** The edited paths, as byte strings. */
+  readonly paths: readonly string[];
+  /** It changes when HEAD or a file does. */
+  readonly digest: string;
+}
+
+function reading<T>(clone: string, read: (opened: Repository) => T): T | undefined {
+  // The search for the repository would go on in the folders above.
+  return fs.existsSync(join(clone, ".git")) ? attempt(() => inClone(clone, read)) : undefined;
+}
+
+function contentOf(file: string): string | number | undefined {
+  const stat = attempt(() => fs.lstatSync(file));
+  if (!stat?.isFile() || stat.size > MAX_COMPARED_BYTES) return stat?.size;
+  return hash("sha256", fs.readFileSync(file));
+}
+
+export const workIn = (clone: string): Work | undefined =>
+  reading(clone, (opened) => {
+    const paths = findEdits(opened, clone).paths.toSorted();
+    const contents = paths.map((path) => contentOf(join(clone, pathFromBytes(path))));
+    const digest = hash("sha256", JSON.stringify([opened.head().oid, paths, contents]));
+    return { tree: headTree(opened), paths, digest };
+  });
+
+/** Adds the files that one start of the agent has created to those of the starts before it. */
+export function newFilesIn(clone: string, known: string[], before?: Work, after?: Work): string[] {
+  if (before === undefined || after === undefined) return known;
+  const added = reading(clone, ({ objects, refs }) => {
+    const trees = treePaths(objects);
+    // The agent may have fetched the files of other jobs.
+    const fetched = refs.list("refs/remotes/origin/")
+      .map(({ oid }) => parseCommit(objects.read(oid).data, oid).tree);
+    const isIn = (tree: Oid, path: string): boolean => trees.at(tree, path).mode !== 0;
+    const committed = listedPaths(objects, before.tree, after.tree)
+      .filter((path) => !fetched.some((tree) => isIn(tree, path)));
+    // A repair begins with the files that its merge has brought.
+    const found = new Set(before.paths);
+    const edited = after.paths.filter((path) => !isIn(after.tree, path) && !found.has(path));
+    return [...committed, ...edited].filter((path) => !isIn(before.tree, path)).map(pathFromBytes);
+  });
+  return [...new Set([...known, ...added ?? []])]
+    .filter((path) => attempt(() => fs.lstatSync(join(clone, path)))).sort().slice(
+      0,
+      MAX_NEW_FILES,
+    );
+}

@@ -1,0 +1,113 @@
+/**
+ * What the jobs take over from the caller: its origin, its settings and its login.
+ *
+ *   STATE/jobs/ORIGIN/cache/     the fetched objects (cache.ts)
+ *   STATE/jobs/ORIGIN/records/   a record for each job (records.ts)
+ *   STATE/jobs/ORIGIN/logs/      a log for each job (logs.ts)
+ *   STATE/jobs/ORIGIN/clones/    a folder for each job, with its clone (clones.ts)
+ */
+import { join } from "node:path";
+import process from "node:process";
+import { type GitConfig, openConfig } from "../../git/config/config.ts";
+import { type ConfigEntry, quoteConfig } from "../../git/config/config-file.ts";
+import {
+  loginOf,
+  ownEntries,
+  withoutPassword,
+  withSettings,
+} from "../../git/repository/borrowed-login.ts";
+import { openRepository, type Repository } from "../../git/repository/repository.ts";
+import { parseRemoteUrl, resolveRemote } from "../../git/transport/remote.ts";
+import type { Context, Progress } from "../../landing/client/call/context.ts";
+import type { ClientOptions } from "../../landing/client/call/options.ts";
+import { type Client, createClient } from "../../landing/client/commands/mod.ts";
+import { currentDirectory } from "../../platform/fs/directory.ts";
+import { hash } from "../../platform/hash.ts";
+
+/** Who commits, what may be committed, and how ssh is called. */
+const SETTINGS =
+  /^((user|author|committer|gpg|hook)\.|commit\.gpgsign$|core\.(sshcommand|askpass|excludesfile)$)/;
+
+export interface Source {
+  /** It has no password. */
+  readonly url: string;
+  readonly isLocal: boolean;
+  readonly namespace: string;
+  readonly state: string;
+  /** The directory of the jobs for this origin and branch. */
+  readonly directory: string;
+  readonly caller: Repository | null;
+  readonly config: GitConfig;
+  /** The settings that a job's clone stores. */
+  readonly settings: readonly ConfigEntry[];
+  /** The settings that stay in memory. */
+  readonly login: readonly ConfigEntry[];
+}
+
+const ignore = (): void => {};
+export const SILENT: Progress = {
+  update: ignore,
+  line: ignore,
+  warn: ignore,
+  remedy: ignore,
+  stream: ignore,
+};
+
+/** @param branch is null if the run has named none */
+export function directoryOf(
+  { state, url, namespace }: Pick<Source, "state" | "url" | "namespace">,
+  branch: string | null,
+): string {
+  return join(state, "jobs", hash("sha256", JSON.stringify([url, branch, namespace])).slice(0, 12));
+}
+
+export function sourceOf(context: Context): Source {
+  const caller = context.repositoryOrNull();
+  const config = caller?.config ?? openConfig({ repository: null });
+  const base = caller ? caller.workTree ?? caller.gitDir : currentDirectory();
+  const { pushUrl } = resolveRemote(config, context.remote, base);
+  const location = parseRemoteUrl(pushUrl, base, process.env);
+  const whole = location.kind === "file" ? location.path : pushUrl;
+  const url = withoutPassword(whole);
+  const { branch, namespace, stateDirectory: state } = context;
+  return {
+    ...{ url, namespace, state, caller, config },
+    isLocal: location.kind === "file",
+    directory: directoryOf({ state, url, namespace }, branch),
+    settings: [
+      ...ownEntries(config).filter(({ key }) => SETTINGS.test(key)),
+      { key: "agentq.namespace", value: namespace },
+    ],
+    login: loginOf(config, whole),
+  };
+}
+
+export function configText({ key, value }: ConfigEntry): string {
+  const [section, ...rest] = key.split(".");
+  const name = rest.pop();
+  const subsection = rest.length > 0 ? ` ${quoteConfig(rest.join("."))}` : "";
+  return `[${section}${subsection}]\n\t${name} = ${quoteConfig(value ?? "true")}\n`;
+}
+
+/** A repository of ours, with the settings that it gets in memory. */
+export interface Place {
+  readonly directory: string;
+  readonly settings: readonly ConfigEntry[];
+}
+
+export const openPlace = ({ directory, settings }: Place): Repository =>
+  withSettings(openRepository(directory), settings);
+
+/** Makes one call of a client. */
+export type UseClient = <T>(call: (client: Client) => Promise<T>) => Promise<T>;
+
+/** The repository is opened for each call, because an agent may have changed it since the last. */
+export const clientIn = (place: Place, options: ClientOptions): UseClient => async (call) => {
+  const repository = openPlace(place);
+  const opener = Object.assign(() => repository, { problem: () => null, close: repository.close });
+  try {
+    return await call(createClient({ ...options, repo: place.directory }, opener));
+  } finally {
+    repository.close();
+  }
+};

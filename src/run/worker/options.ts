@@ -1,0 +1,64 @@
+/** The options of `runJobs`. */
+import * as z from "zod/mini";
+import {
+  callback,
+  clientOptions,
+  integer,
+  type ProgressEvent,
+  text,
+  validate,
+} from "../../landing/client/call/options.ts";
+import type { Settings } from "../../landing/client/call/context.ts";
+import type { CommandHandlerOptions } from "../../queuefs/command-handler.ts";
+import type { WorkerOptions } from "../../queuefs/worker.ts";
+import type { CheckOptions } from "../job/job.ts";
+import type { RunDocument } from "../show/schema.ts";
+
+/**
+ * `step`: a job has reached a new step. `end`: the worker has let go of it. `output`: redacted lines of its agent.
+ * The other kinds come from the landing queue's client.
+ */
+export interface RunEvent extends Omit<ProgressEvent, "kind"> {
+  readonly kind: ProgressEvent["kind"] | "step" | "end" | "output";
+  /** The job's id. */
+  readonly id?: string;
+}
+
+export interface RunOptions extends Settings {
+  /** How often a job's refusal goes back to the agent. Defaults to 2. */
+  readonly repairs?: number | undefined;
+  /** Ends the run after this many starts of the agent, repairs included. */
+  readonly maxRuns?: number | undefined;
+  readonly worker?: Omit<WorkerOptions, "create">;
+  /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. */
+  readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env" | "redact">;
+  readonly checks?: CheckOptions;
+  /** Also reports the dead letters that are older than this run. */
+  readonly failOnDeadLetters?: boolean | undefined;
+  /** Stops the run. Running agents get `graceMs` to finish, and the document lists what is left. */
+  readonly signal?: AbortSignal | undefined;
+  readonly graceMs?: number | undefined;
+  readonly onProgress?: ((event: RunEvent) => void) | undefined;
+  /** Receives the document before its jobs count as reported. If it throws, the next run reports them again. */
+  readonly onResult?: ((document: RunDocument) => unknown) | undefined;
+}
+
+// The worker, the handler and the client validate the parts that they get.
+const part = z.optional(z.looseObject({}));
+const runOptions = z.strictObject({
+  ...clientOptions.shape,
+  repairs: z.optional(integer(0)),
+  maxRuns: z.optional(integer(1)),
+  worker: z.optional(z.looseObject({ maxAttempts: z.optional(integer(1)), onEvent: callback() })),
+  agent: part,
+  checks: part,
+  failOnDeadLetters: z.optional(z.boolean()),
+  onResult: callback(),
+  graceMs: z.optional(z.number().check(z.gte(0))),
+});
+
+/** @throws `usage` */
+export function checkRun(agent: readonly string[], options: RunOptions): void {
+  validate(z.array(text).check(z.minLength(1)), agent, "agent");
+  validate(runOptions, options, "options");
+}

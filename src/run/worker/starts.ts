@@ -1,0 +1,21 @@
+/** Counts the agent's starts for `--max-runs`. Each one counts, because even a failed one may have cost money. */
+import { AgentqError } from "../../errors.ts";
+import { counted } from "../../platform/format.ts";
+
+export interface Starts {
+  /** @throws `interrupted`, which gives the message back, if no start is left */
+  grant(): void;
+  isSpent(): boolean;
+}
+
+export function createStarts(drain: (why: string) => void, maxRuns = Infinity): Starts {
+  const why = `the agent may start only ${counted(maxRuns, "time")}`;
+  let used = 0;
+  return {
+    isSpent: () => used >= maxRuns,
+    grant() {
+      if (used >= maxRuns) throw new AgentqError("interrupted", why);
+      if (++used === maxRuns) drain(why);
+    },
+  };
+}
