@@ -19,6 +19,7 @@ import {
   expandHome,
   filesOf,
 } from "./config-sources.ts";
+import { isNoPushSetting } from "./no-push.ts";
 
 export interface ConfigValue extends ConfigEntry {
   readonly level: ConfigLevel;
@@ -88,7 +89,8 @@ export function openConfig(sources: ConfigSources): GitConfig {
       const entries = name === "command"
         ? commandEntries(env)
         : filesOf(name, sources, env).flatMap((file) => load(file));
-      values = entries.flatMap(withoutOptional).map((entry) => ({ ...entry, level: name }));
+      values = entries.filter((entry) => !isNoPushSetting(entry)).flatMap(withoutOptional)
+        .map((entry) => ({ ...entry, level: name }));
       levels.set(name, values);
     }
     return values;

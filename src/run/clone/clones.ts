@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Flags } from "../../advice/command.ts";
+import { noPushSetting } from "../../git/config/no-push.ts";
 import { namesIn, readIfPresent } from "../../git/files.ts";
 import { LENDER_FILE } from "../../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../../git/repository/repository.ts";
@@ -17,10 +18,13 @@ import { randomBytes } from "../../platform/hash.ts";
 import { BLOCKED_FILE } from "../agent/blocked.ts";
 import type { Cache } from "./cache.ts";
 import { claimantOf } from "../job/claims.ts";
-import { writeHooks } from "./hooks.ts";
-import { clientIn, configText, type Source } from "./source.ts";
+import { hooksOfRun, writeHooks } from "./hooks.ts";
+import { clientIn, configText, type Place, type Source } from "./source.ts";
 
 const INCLUDED_FILE = "agentq-run.config";
+
+/** Unlike a hook, this outlasts every tool that manages hooks. */
+const NO_PUSH = noPushSetting("origin", "Do not push. When you exit, agentq lands your work.");
 
 export const clonesOf = ({ directory }: Source): string => join(directory, "clones");
 
@@ -58,6 +62,12 @@ export const isFree = (clone: string): boolean =>
 /** The flags that lead a suggested command to a job's clone. */
 export const flagsFor = (clone: string): Flags => ({ repo: clone, remote: null });
 
+/** How `run` opens a job's clone for its own calls. */
+export const placeOf = (source: Source, clone: string): Place => ({
+  directory: clone,
+  settings: [...source.login, { key: "core.hooksPath", value: hooksOfRun(join(clone, ".git")) }],
+});
+
 export function inClone<T>(directory: string, read: (clone: Repository) => T): T {
   const clone = openRepository(directory);
   try {
@@ -84,7 +94,6 @@ export async function makeClone(
   writingTo(file, () => {
     const urlLine = (value: string): string => configText({ key: "remote.origin.url", value });
     const text = fs.readFileSync(file, "utf8").replace(urlLine(from), () => urlLine(source.url));
-    // The included settings come last, so they outlast a tool that sets `core.hooksPath`. hooks.ts follows that value.
     fs.writeFileSync(file, text + configText({ key: "include.path", value: INCLUDED_FILE }));
     fs.writeFileSync(join(directory, ".git", "agentq-id"), claimantOf(token));
   });
@@ -99,7 +108,7 @@ export async function makeClone(
 export function protectClone(
   source: Source,
   directory: string,
-  branches: readonly string[],
+  _branches: readonly string[],
   token: string,
 ): void {
   const { caller, settings } = source;
@@ -116,12 +125,10 @@ export function protectClone(
     ...local.map(({ path }) => `\n/${path.replace(/[\\*?[ ]/g, "\\$&")}\n`),
   ];
   writingTo(gitDir, () => {
-    const hooks = writeHooks(gitDir, source, branches, token);
-    const all = [...settings, { key: "core.hooksPath", value: hooks }];
-    fs.writeFileSync(join(gitDir, INCLUDED_FILE), all.map(configText).join(""));
+    writeHooks(gitDir, source, token);
+    fs.writeFileSync(join(gitDir, INCLUDED_FILE), [...settings, NO_PUSH].map(configText).join(""));
     // The commands that a summary suggests run without the environment of `run`.
     if (caller) fs.writeFileSync(join(gitDir, LENDER_FILE), caller.gitDir);
-    fs.mkdirSync(join(gitDir, "hooks"), { recursive: true });
     fs.mkdirSync(join(gitDir, "info"), { recursive: true });
     for (const text of excludes) fs.appendFileSync(join(gitDir, "info", "exclude"), text);
   });

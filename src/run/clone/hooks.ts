@@ -1,15 +1,15 @@
 /**
- * The hooks of a job's clone. Its `core.hooksPath` always leads to them, so that no tool can turn off the guard.
+ * The hooks of a job's clone. There are two sets, because any tool may replace those that git runs.
  *
- *   stop a direct push ─▶ the caller's hook ─▶ the clone's own hook ─▶ add the job's token to the message
+ *   .git/hooks/          for the agent:  the caller's hook ─▶ add the job's token to the message
+ *   .git/agentq-hooks/   for `run`:      the caller's hook ─▶ the clone's own hook ─▶ add the token
  */
 import fs from "node:fs";
 import { join, resolve } from "node:path";
-import { spell } from "../../advice/spell.ts";
 import { namesIn, readText } from "../../git/files.ts";
 import { hasHookFile } from "../../git/transport/file/hook-files.ts";
 import { checksSubmits } from "../../landing/setup/init/hook/place.ts";
-import { hookScript } from "../../landing/setup/init/hook/script.ts";
+import { findShell } from "../../platform/process/shell.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { addingTrailer } from "../job/ownership.ts";
 import type { Source } from "./source.ts";
@@ -48,68 +48,67 @@ function callersHooks({ caller, config }: Source): Map<string, string> {
   return new Map(names.filter((name) => !isIdle(name)).map((name) => [name, join(hooksDir, name)]));
 }
 
-/** Sets `input`, and `own` to the hook that the clone's own settings name. It needs no git, which may be missing. */
-const prologue = (gitDir: string, name: string): string =>
-  `#!/bin/sh
-input=
+const READING_INPUT = `input=
 while IFS= read -r line; do input="$input$line
 "; done
-folder=${shellWord(join(gitDir, "hooks"))}
+`;
+
+/** Sets `own` to the hook that the clone's own settings name. It needs no git, which may be missing. */
+const findingOwn = (gitDir: string, name: string): string =>
+  `folder=${shellWord(join(gitDir, "hooks"))}
 while read -r key _ value; do
   case $key in [Hh]ooks[Pp]ath) value=\${value#\\"}; folder=\${value%\\"} ;; esac
 done <${shellWord(join(gitDir, "config"))}
 case $folder in "~/"*) own=$HOME\${folder#?}/${name} ;; *) own=$folder/${name} ;; esac
-if [ ! -f "$own" ] || [ ! -x "$own" ] || [ "$own" -ef "$0" ]; then own=; fi
+if [ ! -f "$own" ] || [ ! -x "$own" ]; then own=; fi
 `;
 
 /**
- * A clone that has set itself up as the caller has runs its own copy instead. The shell's statuses 126 and 127 show
- * that the hook needs something from the caller's clone, and say nothing about the job's work.
+ * The shell's statuses 126 and 127 show that the hook needs something from the caller's clone, and say nothing about
+ * the job's work. pre-commit calls a hook that it has replaced, and fails if its variable then reaches another pre-commit.
  */
-const callingCallers = (gitDir: string, name: string, path: string, setting: string): string =>
-  `if [ -z "$own" ] || [ "$folder" != ${shellWord(setting)} ]; then
-  printf %s "$input" | ${shellWord(path)} "$@"
-  status=$?
-  case $status in
-    0) ;;
-    126 | 127)
-      echo "${name} $status" >>${shellWord(join(gitDir, UNAPPLIED_FILE))} || exit
-      echo "agentq: ${unapplied(name, "$status")}" >&2 ;;
-    *) exit $status ;;
-  esac
-fi
+const callingCallers = (gitDir: string, name: string, path: string): string =>
+  `unset PRE_COMMIT_RUNNING_LEGACY
+printf %s "$input" | ${shellWord(path)} "$@"
+status=$?
+case $status in
+  0) ;;
+  126 | 127)
+    echo "${name} $status" >>${shellWord(join(gitDir, UNAPPLIED_FILE))} || exit
+    echo "agentq: ${unapplied(name, "$status")}" >&2 ;;
+  *) exit $status ;;
+esac
 `;
 
 const CALLING_OWN = `[ -z "$own" ] || printf %s "$input" | "$own" "$@" || exit\n`;
 
-/**
- * Returns the folder of the hooks.
- * @param branches those that the agent must not push to
- */
-export function writeHooks(
-  gitDir: string,
-  source: Source,
-  branches: readonly string[],
-  token: string,
-): string {
-  const directory = join(gitDir, "agentq-hooks");
+/** One of these hooks may lead to another, which then does nothing. Lines that a tool appends still run. */
+function writeHook(gitDir: string, folder: string, name: string, body: string): void {
+  const call = shellWord(`${name} ${gitDir}`);
+  const script = `#!${findShell() ?? "/bin/sh"}
+[ "$AGENTQ_JOB_HOOK" = ${call} ] || (
+export AGENTQ_JOB_HOOK=${call}
+${READING_INPUT}${body}) || exit
+`;
+  fs.mkdirSync(folder, { recursive: true });
+  fs.writeFileSync(join(folder, name), script, { mode: 0o755 });
+}
+
+/** The folder of the hooks for the calls that `run` makes itself. No stored setting leads to it. */
+export const hooksOfRun = (gitDir: string): string => join(gitDir, "agentq-hooks");
+
+export function writeHooks(gitDir: string, source: Source, token: string): void {
   const callers = callersHooks(source);
-  const setting = source.config.get("core.hooksPath") ?? "";
-  const submit = spell("submit", { message: "MSG" });
-  const guards = branches.map((branch) =>
-    `printf %s "$input" | (\n${hookScript({ remote: "origin", branch, submit })}) || exit\n`
-  );
-  fs.mkdirSync(directory, { recursive: true });
+  const setting = shellWord(source.config.get("core.hooksPath") ?? "");
   for (const name of new Set([...EVENTS, ...callers.keys()])) {
     const path = callers.get(name);
-    const parts = [
-      prologue(gitDir, name),
-      ...name === "pre-push" ? guards : [],
-      ...path === undefined ? [] : [callingCallers(gitDir, name, path, setting)],
-      CALLING_OWN,
-      ...name === "prepare-commit-msg" ? [addingTrailer(token)] : [],
-    ];
-    fs.writeFileSync(join(directory, name), parts.join(""), { mode: 0o755 });
+    const calling = path === undefined ? "" : callingCallers(gitDir, name, path);
+    const stamping = name === "prepare-commit-msg" ? addingTrailer(token) : "";
+    if (calling || stamping) writeHook(gitDir, join(gitDir, "hooks"), name, calling + stamping);
+    // A clone that has set itself up as the caller has runs its own copy instead.
+    const unlessOwnCopy = calling &&
+      `if [ -z "$own" ] || [ "$folder" != ${setting} ]; then\n${calling}fi\n`;
+    const parts = [findingOwn(gitDir, name), unlessOwnCopy, CALLING_OWN, stamping];
+    writeHook(gitDir, hooksOfRun(gitDir), name, parts.join(""));
   }
-  return directory;
 }

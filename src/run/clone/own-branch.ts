@@ -25,7 +25,7 @@ function leaveSharedBranch(directory: string, name: string): string | null {
     const settings = [
       { key: `branch.${name}.remote`, value: "origin" },
       { key: `branch.${name}.merge`, value: tracked },
-      // A plain `git push` then meets the guard, which says what to do instead.
+      // A plain `git push` then fails with the words of the `pushurl`, and not with git's own advice.
       { key: "push.default", value: "upstream" },
     ];
     const file = join(clone.gitDir, "config");

@@ -2,7 +2,6 @@
 import { existsSync } from "node:fs";
 import { join } from "node:path";
 import { AgentqError } from "../../../errors.ts";
-import { commandEntries } from "../../../git/config/config-command.ts";
 import type { ConfigEntry } from "../../../git/config/config-file.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { decode } from "../../../git/transport/http/credential-bytes.ts";
@@ -55,11 +54,17 @@ export async function uploadLfs(
   const cwd = clone.workTree ?? clone.gitDir;
   const { name, pushUrl } = resolveRemote(clone.config, remote, cwd);
   const location = parseRemoteUrl(pushUrl, cwd);
-  const settings = commandEntries(process.env);
+  // Those of the environment, and those that the clone has only in memory.
+  const settings: ConfigEntry[] = clone.config.entries().filter(({ level }) => level === "command");
   // git-lfs doesn't understand every spelling of a path.
   const url = location.kind === "file" ? `file://${placeOfUrl(location.path)}` : remote;
   if (name === null) settings.push({ key: `remote.${UNNAMED}.url`, value: url });
-  else if (location.kind === "file") settings.push({ key: `remote.${name}.pushurl`, value: url });
+  else {
+    // git-lfs takes the last pushurl, which must not be that of no-push.ts. It applies `insteadOf` itself.
+    const key = `remote.${name}.pushurl`;
+    const configured = clone.config.get(key) ?? clone.config.get(`remote.${name}.url`);
+    settings.push({ key, value: location.kind === "file" ? url : configured });
+  }
   const withheld = origin.tokenWithheld ? { AGENTQ_TOKEN: undefined } : {};
   const given = location.kind === "http" &&
     givenCredential(location.url, { ...process.env, ...withheld }, clone.config);
