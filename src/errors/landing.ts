@@ -163,6 +163,11 @@ export const LANDING_ERRORS = {
     ...hintOf(advice`Somebody does not want this work to land. To go on, run ${command("wait")}`),
     exit: 1,
   },
+  "job-changes-settings": {
+    hint:
+      "If the job needs that edit, leave your work in place and exit. Otherwise undo your edit of agentq.json.",
+    exit: 1,
+  },
   "ticket-replaced": { hint: "Approve or decline the task's last ticket instead." },
   "nothing-to-approve": { hint: 'Only a ticket with the result "needs approval" can be approved.' },
   "not-approved": {

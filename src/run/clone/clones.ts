@@ -10,6 +10,7 @@ import { openWorkTree } from "../../git/worktree/work-tree.ts";
 import { isUnowned } from "../../git/worktree/worktree-lock.ts";
 import { copyLocalFiles, findLocalFiles } from "../../landing/checks/checkouts/local-files.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
+import { CALL_OF_RUN } from "../../landing/clone/job-call.ts";
 import { clone as cloneFrom } from "../../landing/clone/working-copy/clone.ts";
 import { branchConfigAt } from "../../landing/settings/branch-config.ts";
 import { attempt } from "../../errors.ts";
@@ -65,7 +66,10 @@ export const flagsFor = (clone: string): Flags => ({ repo: clone, remote: null }
 /** How `run` opens a job's clone for its own calls. */
 export const placeOf = (source: Source, clone: string): Place => ({
   directory: clone,
-  settings: [...source.login, { key: "core.hooksPath", value: hooksOfRun(join(clone, ".git")) }],
+  settings: [...source.login, CALL_OF_RUN, {
+    key: "core.hooksPath",
+    value: hooksOfRun(join(clone, ".git")),
+  }],
 });
 
 export function inClone<T>(directory: string, read: (clone: Repository) => T): T {

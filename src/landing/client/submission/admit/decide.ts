@@ -33,6 +33,8 @@ const RULES = {
   foreign: QUEUEING,
   settings: QUEUEING,
   rebases: ["first", "saved", "try"],
+  /** A saved or requeued request has passed this rule, or a person has submitted it. */
+  jobsSettings: ["first", "after-withdrawal"],
   withdraw: ["first", "saved", "requeue"],
   urgent: QUEUEING,
   /** `try` checks the candidate together with the tickets below it. */

@@ -1,5 +1,6 @@
 /** The rules that may stop a request with a question. decide.ts says in which passes. */
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
+import { isJobsCall } from "../../../clone/job-call.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { applies, passesOf } from "./decide.ts";
 import type { EarlierWork } from "./earlier-work.ts";
@@ -27,6 +28,11 @@ export async function firstObjection(
   if (applies("settings", passes)) objection ??= await objectionOfSettings(admission, request);
   if (applies("rebases", passes)) {
     objection ??= await objectionToRebases(admission, request, earlier);
+  }
+  // This comes last, so that the agent has answered everything else before a person is asked.
+  if (applies("jobsSettings", passes) && isJobsCall(admission.context.repository())) {
+    const { objectionToJobsSettings } = await import("./job-settings.ts");
+    objection ??= await objectionToJobsSettings(admission, request.candidate);
   }
   return objection;
 }

@@ -1,0 +1,45 @@
+/** Nobody watches a job of `run`, and a change of the settings could turn the checks off for all later ones. */
+import { AgentqError, orElse } from "../../../../errors.ts";
+import { mergeBases } from "../../../../git/history/history.ts";
+import { parseCommit } from "../../../../git/objects/commit.ts";
+import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { branchConfigAt, branchConfigEntry, CONFIG_FILE } from "../../../settings/branch-config.ts";
+import { pathMatcher } from "../../../settings/path-patterns.ts";
+import { readingTrees } from "../../call/read-trees.ts";
+import { upstreamOf } from "../../call/upstream.ts";
+import type { Admission } from "./types.ts";
+
+/** Null if the job leaves the settings alone, or if the lander will ask a person anyway. */
+export async function objectionToJobsSettings(
+  admission: Admission,
+  candidate: Oid,
+): Promise<AgentqError | null> {
+  if (!changesSettings(admission, candidate) || await isUnderReview(admission)) return null;
+  return new AgentqError(
+    "job-changes-settings",
+    `the job changes ${CONFIG_FILE}, which decides the checks, so it needs a person`,
+  );
+}
+
+/** The file is unchanged if it is the branch's, either now or where the candidate leaves the branch. */
+function changesSettings(admission: Admission, candidate: Oid): boolean {
+  const { objects } = admission.context.repository();
+  const settingsAt = (commit: Oid): Oid | undefined =>
+    branchConfigEntry(objects, parseCommit(objects.read(commit).data, commit).tree)?.oid;
+  const proposed = settingsAt(candidate);
+  const upstream = upstreamOf(admission);
+  if (upstream === null) return proposed !== undefined;
+  if (proposed === settingsAt(upstream)) return false;
+  const bases = orElse([], () => mergeBases(objects, upstream, candidate));
+  return bases.length === 0 || bases.some((base) => settingsAt(base) !== proposed);
+}
+
+/** Only the origin's tip shows which rule the lander will apply. */
+async function isUnderReview({ context, session }: Admission): Promise<boolean> {
+  const tip = session?.snapshot.tip;
+  if (!tip) return false;
+  const reviewIn = (objects: ObjectReader): readonly string[] | undefined =>
+    orElse(undefined, () => branchConfigAt(objects, tip).review, "pins-invalid");
+  const review = await readingTrees(context, session.origin, [tip], reviewIn);
+  return pathMatcher(review ?? [])(CONFIG_FILE);
+}
