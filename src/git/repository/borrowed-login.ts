@@ -27,13 +27,27 @@ export function ownEntries(config: GitConfig): ConfigEntry[] {
   );
 }
 
-/** The settings with which another repository reaches `whole` by its URL without the password. */
-export function loginOf(config: GitConfig, whole: string): ConfigEntry[] {
+/** How `remote` reaches its host, as the settings of another repository's `origin`. */
+export function routeOf(config: GitConfig, remote: string): ConfigEntry[] {
+  return ["agentqhost", "proxy", "proxyauthmethod"]
+    .map((name) => ({
+      key: `remote.origin.${name}`,
+      value: config.get(`remote.${remote}.${name}`),
+    }))
+    .filter(({ value }) => value !== null);
+}
+
+/** A proxy's URL may have no scheme, so any `@` counts. */
+export const mayHavePassword = ({ value }: ConfigEntry): boolean => value?.includes("@") ?? false;
+
+/** The settings with which another repository reaches `whole`, the URL of `remote`, by that URL without the password. */
+export function loginOf(config: GitConfig, remote: string, whole: string): ConfigEntry[] {
   const url = withoutPassword(whole);
   return [
     ...ownEntries(config).filter(({ key }) => LOGIN.test(key)).map((one) =>
       limitToServer(one, url)
     ),
+    ...routeOf(config, remote).filter(mayHavePassword),
     ...url === whole ? [] : [{ key: `url.${whole}.insteadof`, value: url }],
   ];
 }
@@ -66,12 +80,14 @@ export function withBorrowedLogin(repository: Repository): Repository {
   const path = readText(join(repository.commonDir, LENDER_FILE));
   const lender = path === null ? undefined : attempt(() => openRepository(path).config);
   if (lender === undefined) return repository;
-  const whole = lender.entries().flatMap(({ key, value }) => {
-    const field = /^remote\..+\.(url|pushurl)$/s.exec(key)?.[1];
-    return field && value ? rewriteUrl(lender, value, field === "url" ? "push" : "fetch") : [];
-  }).find((url) => withoutPassword(url) === repository.config.get("remote.origin.url"));
-  if (whole === undefined) return repository;
+  const found = lender.entries().flatMap(({ key, value }) => {
+    const [, remote, field] = /^remote\.(.+)\.(url|pushurl)$/s.exec(key) ?? [];
+    if (!remote || !value) return [];
+    return { remote, whole: rewriteUrl(lender, value, field === "url" ? "push" : "fetch") };
+  }).find(({ whole }) => withoutPassword(whole) === repository.config.get("remote.origin.url"));
+  if (found === undefined) return repository;
+  const login = loginOf(lender, found.remote, found.whole);
   // An agent has the login in its environment already, and servers refuse a header that comes twice.
   const given = new Set(commandEntries(process.env).map(({ key }) => key));
-  return withSettings(repository, loginOf(lender, whole).filter(({ key }) => !given.has(key)));
+  return withSettings(repository, login.filter(({ key }) => !given.has(key)));
 }

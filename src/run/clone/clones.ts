@@ -7,6 +7,7 @@ import { namesIn, readIfPresent } from "../../git/files.ts";
 import { LENDER_FILE } from "../../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../../git/repository/repository.ts";
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
+import { infoRules } from "../../git/worktree/work-tree-settings.ts";
 import { isUnowned } from "../../git/worktree/worktree-lock.ts";
 import { copyLocalFiles, findLocalFiles } from "../../landing/checks/checkouts/local-files.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
@@ -43,6 +44,9 @@ export const newClonePath = (source: Source, id: string): string =>
 
 /** See earlier-edits.ts. */
 export const PATCH_FILE = ".agentq-earlier.patch";
+
+/** The agent may write its commit's message here. */
+export const MESSAGE_FILE = ".agentq-message";
 
 /** The clones that have a folder now. Such a folder has a heartbeat file from before it is made until it is gone. */
 export const listClones = (source: Source): string[] =>
@@ -108,7 +112,7 @@ export async function makeClone(
   protectClone(source, directory, [branch, ownBranchOf(id)], token);
 }
 
-/** Gives a clone what protects the caller's own: its settings, hooks, excludes and local files. */
+/** Gives a clone what protects the caller's own: its settings, hooks, excludes, attributes and local files. */
 export function protectClone(
   source: Source,
   directory: string,
@@ -125,7 +129,7 @@ export function protectClone(
     .filter(({ path }) => !fs.existsSync(join(directory, path)));
   const excludes = [
     caller && readIfPresent(join(caller.commonDir, "info", "exclude")) || "",
-    `\n${BLOCKED_FILE}\n/${PATCH_FILE}\n`,
+    `\n${BLOCKED_FILE}\n/${PATCH_FILE}\n/${MESSAGE_FILE}\n`,
     ...local.map(({ path }) => `\n/${path.replace(/[\\*?[ ]/g, "\\$&")}\n`),
   ];
   writingTo(gitDir, () => {
@@ -135,6 +139,8 @@ export function protectClone(
     if (caller) fs.writeFileSync(join(gitDir, LENDER_FILE), caller.gitDir);
     fs.mkdirSync(join(gitDir, "info"), { recursive: true });
     for (const text of excludes) fs.appendFileSync(join(gitDir, "info", "exclude"), text);
+    const attributes = caller && infoRules(caller, "attributes");
+    if (attributes) fs.writeFileSync(join(gitDir, "info", "attributes"), attributes);
   });
   copyLocalFiles(directory, local);
 }

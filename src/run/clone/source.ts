@@ -12,7 +12,9 @@ import { type GitConfig, openConfig } from "../../git/config/config.ts";
 import { type ConfigEntry, quoteConfig } from "../../git/config/config-file.ts";
 import {
   loginOf,
+  mayHavePassword,
   ownEntries,
+  routeOf,
   withoutPassword,
   withSettings,
 } from "../../git/repository/borrowed-login.ts";
@@ -24,9 +26,9 @@ import { type Client, createClient } from "../../landing/client/commands/mod.ts"
 import { currentDirectory } from "../../platform/fs/directory.ts";
 import { hash } from "../../platform/hash.ts";
 
-/** Who commits, what may be committed, and how ssh is called. */
+/** Who commits, what may be committed and in which form, and how ssh is called. */
 const SETTINGS =
-  /^((user|author|committer|gpg|hook)\.|commit\.gpgsign$|core\.(sshcommand|askpass|excludesfile)$)/;
+  /^((user|author|committer|gpg|hook|filter)\.|commit\.gpgsign$|core\.(sshcommand|askpass|excludesfile)$)/;
 
 export interface Source {
   /** It has no password. */
@@ -76,9 +78,10 @@ export function sourceOf(context: Context): Source {
     directory: directoryOf({ state, url, namespace }, branch),
     settings: [
       ...ownEntries(config).filter(({ key }) => SETTINGS.test(key)),
+      ...routeOf(config, context.remote).filter((entry) => !mayHavePassword(entry)),
       { key: "agentq.namespace", value: namespace },
     ],
-    login: loginOf(config, whole),
+    login: loginOf(config, context.remote, whole),
   };
 }
 
