@@ -16,6 +16,8 @@ export const hookCall: { event?: HookEvent; wakes?: boolean } = {};
 export async function answerProgram(argv: readonly string[]): Promise<number> {
   try {
     const input = readFileSync(0);
+    // `run` submits and waits for a job's agent.
+    if (process.env.AGENTQ_JOB_CLONE) return 0;
     if (argv.length === 1 && isPlainlyIdle(input)) return 0;
     const event = await readEvent(input);
     if (event === null || !hasWork(event, argv[1])) return 0;
