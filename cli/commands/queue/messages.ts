@@ -11,6 +11,7 @@ import type { CommandModule, Flags } from "../../args/spec.ts";
 import { deliverable, inputOf, milliseconds, onQueue, ownerOf, printLines } from "./common.ts";
 import { placeOf } from "./create-hint.ts";
 import { readLines, readMessage } from "./input-limit.ts";
+import { shortId } from "./short-id.ts";
 import { withPayloadWarnings } from "./unreadable.ts";
 import { MAX_DELAY_MS } from "../../../src/queuefs/arguments.ts";
 
@@ -22,7 +23,7 @@ export const enqueue: Run = onQueue(async (backend, context, [name, given], flag
     throw new AgentqError("usage", "--id cannot be used with --lines");
   }
   const messages = flags.lines === true
-    ? (await readLines(backend.kind, input)).map((data) => ({ data }))
+    ? (await readLines(backend.kind, input)).map((data) => ({ data, id: shortId() }))
     : [{ data: await readMessage(backend.kind, input), id: flags.id as string | undefined }];
   const delayMs = delayOf(flags);
   const accept = flags.accept as string[] | undefined;

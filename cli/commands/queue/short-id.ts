@@ -1,0 +1,17 @@
+/** The ids of `enqueue --lines`, which people copy from listings. */
+import { randomInt } from "node:crypto";
+
+/** Without I, O and l, which look like digits. */
+const LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
+const CHARACTERS = `${LETTERS}123456789`;
+const LENGTH = 10;
+
+/**
+ * An id has 58 random bits, so two of 100,000 are equal about once in 70 million times. It begins with a letter, and so
+ * reads neither as a flag nor as a task's number.
+ */
+export function shortId(): string {
+  let id = LETTERS[randomInt(LETTERS.length)]!;
+  while (id.length < LENGTH) id += CHARACTERS[randomInt(CHARACTERS.length)];
+  return id;
+}
