@@ -1,5 +1,6 @@
 /** Points a shell at the right `.venv`, whatever the machine's own variables say. */
-import { posix } from "node:path";
+import { delimiter, join, posix } from "node:path";
+import type { Env } from "../../../git/config/config-sources.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import type { Install } from "../../settings/install.ts";
 import type { Manager } from "../../settings/managers.ts";
@@ -12,7 +13,7 @@ const IMAGE_VARIABLES = [
   ...["UV_FROZEN", "UV_LOCKED", "UV_NO_SYNC", "UV_NO_DEV", "UV_NO_DEFAULT_GROUPS", "UV_NO_GROUP"],
   ...["UV_NO_EDITABLE", "UV_PROJECT_ENVIRONMENT", "UV_SYSTEM_PYTHON"],
   ...["PIP_USER", "PIP_TARGET", "PIP_PREFIX", "PIP_ROOT", "PIP_PYTHON"],
-].join(" ");
+];
 
 /**
  * uv must copy from its cache. Through a hard link, a check that edits a package would edit every later installation.
@@ -20,10 +21,18 @@ const IMAGE_VARIABLES = [
  * @param isLast whether the machine's programs come before those of the environment
  */
 export const activate = (folder: string, isLast = false): string =>
-  `unset ${IMAGE_VARIABLES}; export UV_LINK_MODE=copy VIRTUAL_ENV="$PWD"/${
+  `unset ${IMAGE_VARIABLES.join(" ")}; export UV_LINK_MODE=copy VIRTUAL_ENV="$PWD"/${
     shellWord(posix.join(folder, ".venv"))
   }; ` +
   `export PATH="${isLast ? "$PATH:$VIRTUAL_ENV/bin" : "$VIRTUAL_ENV/bin:$PATH"}"; `;
+
+/** What {@link activate} does, as changes to `env`, for a program that no shell starts. */
+export const activeVariables = (venv: string, { PATH }: Env): Env => ({
+  ...Object.fromEntries(IMAGE_VARIABLES.map((name) => [name, undefined])),
+  UV_LINK_MODE: "copy",
+  VIRTUAL_ENV: venv,
+  PATH: [join(venv, "bin"), PATH].filter(Boolean).join(delimiter),
+});
 
 /** A check gets the innermost Python environment around its folder, or else the only one. */
 export function environmentOf(
