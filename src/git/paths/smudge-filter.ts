@@ -4,6 +4,7 @@ import { nodeChildProcess } from "../../platform/builtins.ts";
 import { hiddenCommand } from "../../platform/process/hidden-command.ts";
 import { shell } from "../../platform/process/shell.ts";
 import type { GitConfig } from "../config/config.ts";
+import { settingVariables } from "../repository/child-environment.ts";
 import type { Oid } from "../types.ts";
 import { commandFor } from "./clean-filter.ts";
 
@@ -33,9 +34,11 @@ export function smudgeFilter(config: GitConfig, workTree: string): SmudgeFilter 
       const command = template ? commandFor(template, path) : null;
       if (command === null) return null;
       const { args, env } = hiddenCommand(command);
+      // The clone may have its login only in memory.
+      const unstored = config.entries().filter(({ level }) => level === "command");
       const { status, stdout } = nodeChildProcess().spawnSync(shell(), args, {
         // Git LFS asks git for a login, and nobody may be there to type one.
-        env: { ...env, GIT_TERMINAL_PROMPT: "0" },
+        env: { ...env, ...settingVariables(env, unstored), GIT_TERMINAL_PROMPT: "0" },
         cwd: workTree,
         input: content,
         stdio: ["pipe", "pipe", "inherit"],

@@ -25,10 +25,18 @@ const OF_A_REPOSITORY = [
 
 /** Returns the changes to `env` that remove all repository variables and pass on exactly the config `settings`. */
 export function childEnvironment(env: Env, settings: readonly ConfigEntry[]): Env {
+  const removed = Object.keys(env).filter((name) => OF_A_REPOSITORY.includes(name));
+  return {
+    ...Object.fromEntries(removed.map((name) => [name, undefined])),
+    ...settingVariables(env, settings),
+  };
+}
+
+/** Returns the changes to `env` that pass on exactly the config `settings`. */
+export function settingVariables(env: Env, settings: readonly ConfigEntry[]): Env {
   const changes: Record<string, string | undefined> = {};
   for (const name of Object.keys(env)) {
-    const isSetting = /^GIT_CONFIG_(PARAMETERS|COUNT|(KEY|VALUE)_\d+)$/.test(name);
-    if (isSetting || OF_A_REPOSITORY.includes(name)) changes[name] = undefined;
+    if (/^GIT_CONFIG_(PARAMETERS|COUNT|(KEY|VALUE)_\d+)$/.test(name)) changes[name] = undefined;
   }
   if (settings.length > 0) changes.GIT_CONFIG_COUNT = String(settings.length);
   settings.forEach(({ key, value }, i) => {
