@@ -6,11 +6,20 @@ import { writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { checkLineCount, readLines, readMessage } from "../../cli/commands/queue/input-limit.ts";
+import { shortId } from "../../cli/commands/queue/short-id.ts";
 import { CLI_ARGUMENTS, CLI_PROGRAM } from "../helpers/cli.ts";
 import { tempDir } from "../helpers/git.ts";
 import { places } from "./helpers/places.ts";
 
 const open = places();
+
+test("--lines gives short ids that differ", async () => {
+  const { url } = await open("sqlite");
+  const args = [...CLI_ARGUMENTS, "queue", "enqueue", "q", "a\nb", "--lines", "--backend", url];
+  const { stdout } = spawnSync(CLI_PROGRAM, args, { encoding: "utf8" });
+  assert.match(stdout, /^([A-Za-z][A-Za-z\d]{9}\n){2}$/);
+  assert.equal(new Set(Array.from({ length: 100_000 }, shortId)).size, 100_000);
+});
 
 test("--lines warns if its argument names a file, and the hint replaces that job", async () => {
   const { url, contents } = await open("sqlite");

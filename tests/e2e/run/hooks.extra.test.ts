@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { git, write } from "../../helpers/git.ts";
+import { git, tempDir, write } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import { night } from "./world.ts";
 
@@ -13,7 +13,7 @@ function setHook({ ada }, name: string, script: string): void {
   fs.chmodSync(join(ada.dir, ".git/hooks", name), 0o755);
 }
 
-scenario("the hooks that a clone installs run beside the caller's and the guard", async () => {
+scenario("the hooks that a clone installs run beside the caller's", async () => {
   const world = await night(`${WITH_GIT}; git config core.hooksPath .git/installed
     mkdir .git/installed; echo 'test ! -e own' > .git/installed/pre-commit
     echo 'exit 0' > .git/installed/pre-push; chmod +x .git/installed/*; touch $id
@@ -24,6 +24,61 @@ scenario("the hooks that a clone installs run beside the caller's and the guard"
   const { own, callers } = await world.run(1, "--repairs", "0");
   for (const { reason } of [own, callers]) assert.match(reason, /pre-commit/);
   assert.deepEqual(world.files(), ["agentq.json", "good", "list", "stopped"]);
+});
+
+scenario("a push fails without any hook, and git's error says why", async () => {
+  const world = await night(`${WITH_GIT}; touch work; git add -A; git commit -qm Work
+    git fetch -q && ! git -c core.hooksPath= push origin HEAD:main 2> $MARKS/push || exit 65
+    agentq submit || exit 65`);
+  await world.enqueue("a");
+  await world.run();
+  assert.match(fs.readFileSync(join(world.marks, "push"), "utf8"), /Do not push\. When you exit/);
+  assert.deepEqual(world.files(), ["agentq.json", "list", "work"]);
+});
+
+scenario("a tool that replaces a hook does not turn off the caller's", async () => {
+  const world = await night(`echo 'test ! -e own' > .git/hooks/pre-commit; touch $id`);
+  setHook(world, "pre-commit", "test ! -e callers");
+  for (const id of ["own", "callers", "good"]) await world.enqueue(id);
+  const { own, callers } = await world.run(1, "--repairs", "0");
+  for (const { reason } of [own, callers]) assert.match(reason, /pre-commit/);
+  assert.deepEqual(world.files(), ["agentq.json", "good", "list"]);
+});
+
+scenario("the caller's hook runs once for a commit, also behind a tool that calls it", async () => {
+  const world = await night(`${WITH_GIT}; touch $id; case $id in *chained)
+      mv .git/hooks/pre-commit .git/hooks/old
+      echo 'PRE_COMMIT_RUNNING_LEGACY=1 .git/hooks/old' > .git/hooks/pre-commit
+      chmod +x .git/hooks/pre-commit ;;
+    esac
+    case $id in own*) git add -A; git commit -qm $id || exit 65 ;; esac`);
+  setHook(world, "pre-commit", `echo >> $MARKS/calls; test -z "$PRE_COMMIT_RUNNING_LEGACY"`);
+  for (const id of ["plain", "chained", "own", "own-chained"]) await world.enqueue(id);
+  await world.run(0, "--repairs", "0");
+  assert.equal(fs.readFileSync(join(world.marks, "calls"), "utf8"), "\n".repeat(4));
+});
+
+scenario("neither the agent, the setup nor a check sees a core.hooksPath", async () => {
+  const isUnset = `${WITH_GIT}; git config core.hooksPath; test $? = 1 || exit 65`;
+  const settings = { setup: { run: isUnset, inputs: ["list"] } };
+  const world = await night(`${isUnset}; touch work`, { check: isUnset, settings });
+  await world.enqueue("a");
+  await world.run(0, "--repairs", "0");
+});
+
+scenario("the hooks of a global core.hooksPath apply, whoever commits", async () => {
+  const home = tempDir();
+  write(home, "config", `[core]\nhooksPath = ${home}/hooks\n`);
+  write(home, "hooks/pre-commit", "#!/bin/sh\ntest ! -e bad\n");
+  fs.chmodSync(join(home, "hooks/pre-commit"), 0o755);
+  const world = await night(
+    `${WITH_GIT}; touch $id; test $id = good || exit 0
+    touch bad; git add -A; git commit -qm Bad && exit 65; rm bad`,
+    { env: { GIT_CONFIG_GLOBAL: join(home, "config") } },
+  );
+  for (const id of ["bad", "good"]) await world.enqueue(id);
+  assert.match((await world.run(1, "--repairs", "0")).bad.reason, /pre-commit/);
+  assert.deepEqual(world.files(), ["agentq.json", "good", "list"]);
 });
 
 scenario("a hook that lacks its program is skipped, until the agent installs it", async () => {
