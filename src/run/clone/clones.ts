@@ -11,7 +11,7 @@ import { infoRules } from "../../git/worktree/work-tree-settings.ts";
 import { isUnowned } from "../../git/worktree/worktree-lock.ts";
 import { copyLocalFiles, findLocalFiles } from "../../landing/checks/checkouts/local-files.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
-import { CALL_OF_RUN } from "../../landing/clone/job-call.ts";
+import { CALL_OF_RUN } from "../../landing/clone/working-copy/job-call.ts";
 import { clone as cloneFrom } from "../../landing/clone/working-copy/clone.ts";
 import { branchConfigAt } from "../../landing/settings/branch-config.ts";
 import { attempt } from "../../errors.ts";

@@ -1,6 +1,6 @@
 /** The rules that may stop a request with a question. decide.ts says in which passes. */
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
-import { isJobsCall } from "../../../clone/job-call.ts";
+import { isJobsCall } from "../../../clone/working-copy/job-call.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { applies, passesOf } from "./decide.ts";
 import type { EarlierWork } from "./earlier-work.ts";

@@ -1,9 +1,9 @@
 /** Recognizes a call that is made for a job of `run`, by `run` itself or by the job's agent. */
 import { join } from "node:path";
 import process from "node:process";
-import type { ConfigEntry } from "../../git/config/config-file.ts";
-import { realPathOrNull } from "../../git/files.ts";
-import type { Repository } from "../../git/repository/repository.ts";
+import type { ConfigEntry } from "../../../git/config/config-file.ts";
+import { realPathOrNull } from "../../../git/files.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 
 /** `run` opens a job's clone with this in memory. It is not stored, so a person's call in that clone lacks it. */
 export const CALL_OF_RUN: ConfigEntry = { key: "agentq.callOfRun", value: "true" };
