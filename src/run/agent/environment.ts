@@ -1,9 +1,6 @@
 /** In the caller's active Python environment, an agent would test the caller's sources and install over its packages. */
-import fs from "node:fs";
-import { join } from "node:path";
-import process from "node:process";
 import { attempt } from "../../errors.ts";
-import { activeVariables, environmentOf } from "../../landing/checks/installs/python-activation.ts";
+import { activeVariables } from "../../landing/checks/installs/python-activation.ts";
 import { branchConfigAt } from "../../landing/settings/branch-config.ts";
 import { inClone } from "../clone/clones.ts";
 
@@ -12,6 +9,5 @@ export function activationIn(clone: string): Record<string, string | undefined> 
   const installs = attempt(() =>
     inClone(clone, (opened) => branchConfigAt(opened.objects, opened.head().oid).setup?.installs)
   );
-  const venv = join(clone, environmentOf("", installs ?? []).folder ?? "", ".venv");
-  return fs.existsSync(join(venv, "bin")) ? activeVariables(venv, process.env) : {};
+  return activeVariables(clone, installs);
 }

@@ -48,11 +48,6 @@ function callersHooks({ caller, config }: Source): Map<string, string> {
   return new Map(names.filter((name) => !isIdle(name)).map((name) => [name, join(hooksDir, name)]));
 }
 
-const READING_INPUT = `input=
-while IFS= read -r line; do input="$input$line
-"; done
-`;
-
 /** Sets `own` to the hook that the clone's own settings name. It needs no git, which may be missing. */
 const findingOwn = (gitDir: string, name: string): string =>
   `folder=${shellWord(join(gitDir, "hooks"))}
@@ -88,7 +83,10 @@ function writeHook(gitDir: string, folder: string, name: string, body: string): 
   const script = `#!${findShell() ?? "/bin/sh"}
 [ "$AGENTQ_JOB_HOOK" = ${call} ] || (
 export AGENTQ_JOB_HOOK=${call}
-${READING_INPUT}${body}) || exit
+input=
+while IFS= read -r line; do input="$input$line
+"; done
+${body}) || exit
 `;
   fs.mkdirSync(folder, { recursive: true });
   fs.writeFileSync(join(folder, name), script, { mode: 0o755 });

@@ -1,5 +1,7 @@
 /** Points a shell at the right `.venv`, whatever the machine's own variables say. */
+import { existsSync } from "node:fs";
 import { delimiter, join, posix } from "node:path";
+import process from "node:process";
 import type { Env } from "../../../git/config/config-sources.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
 import type { Install } from "../../settings/install.ts";
@@ -26,13 +28,17 @@ export const activate = (folder: string, isLast = false): string =>
   }; ` +
   `export PATH="${isLast ? "$PATH:$VIRTUAL_ENV/bin" : "$VIRTUAL_ENV/bin:$PATH"}"; `;
 
-/** What {@link activate} does, as changes to `env`, for a program that no shell starts. */
-export const activeVariables = (venv: string, { PATH }: Env): Env => ({
-  ...Object.fromEntries(IMAGE_VARIABLES.map((name) => [name, undefined])),
-  UV_LINK_MODE: "copy",
-  VIRTUAL_ENV: venv,
-  PATH: [join(venv, "bin"), PATH].filter(Boolean).join(delimiter),
-});
+/** What {@link activate} does for a check at `top`, as changes to this process's variables. None without a `.venv`. */
+export function activeVariables(top: string, installs: readonly Install[] = []): Env {
+  const venv = join(top, environmentOf("", installs).folder ?? "", ".venv");
+  if (!existsSync(join(venv, "bin"))) return {};
+  return {
+    ...Object.fromEntries(IMAGE_VARIABLES.map((name) => [name, undefined])),
+    UV_LINK_MODE: "copy",
+    VIRTUAL_ENV: venv,
+    PATH: [join(venv, "bin"), process.env.PATH].filter(Boolean).join(delimiter),
+  };
+}
 
 /** A check gets the innermost Python environment around its folder, or else the only one. */
 export function environmentOf(
