@@ -1,0 +1,115 @@
+/** What has happened to a job on this machine. A record stores these events, and fold.ts derives the rest. */
+import * as z from "zod/mini";
+
+const text = z.string();
+const maybeText = z.nullable(text);
+const maybeInt = z.nullable(z.int());
+
+/** How a start of the agent has ended. */
+const outcome = z.discriminatedUnion("kind", [
+  z.object({ kind: z.literal("done") }),
+  z.object({ kind: z.literal("blocked"), words: text }),
+  /** Exit status 75, or a limit that the program has reported. */
+  z.object({ kind: z.literal("limit"), reason: text, resetsAt: z.nullable(z.number()) }),
+  /** The run was stopped. */
+  z.object({ kind: z.literal("interrupted") }),
+  z.object({
+    kind: z.literal("failed"),
+    reason: text,
+    /** The reason without the program's output. */
+    publicReason: text,
+    /** `exit` may hide a usage limit. `certain` does not, as after a timeout. `final` is exit status 65. */
+    how: z.enum(["exit", "certain", "final"]),
+  }),
+  /** Its worker has died, or has lost the message. */
+  z.object({ kind: z.literal("crashed") }),
+]);
+
+/** What an adapter knows about a start. */
+const report = z.object({
+  outcome,
+  /** The commit message that the agent has written for a rejected title. */
+  message: z.optional(text),
+});
+
+/** Why the work was not submitted. The agent can answer the first three kinds. */
+const stop = z.object({
+  kind: z.enum(["finding", "strays", "title", "question", "unchanged"]),
+  reason: text,
+  /** What the agent needs besides the reason. */
+  detail: z.optional(text),
+  /** It asks the question again, in the clone. */
+  command: maybeText,
+  /** The finding is in a commit, out of which no edit can take it. */
+  needsScrub: z.optional(z.boolean()),
+});
+
+/** The work on the job's text, or on one refused ticket. */
+const round = z.object({
+  cause: z.enum(["job", "conflict", "refusal", "rebase"]),
+  /** The task's newest ticket. Once there is a newer one, the round is out of date. */
+  ticket: maybeInt,
+  /** The branch's tip. */
+  tip: maybeText,
+  /** The patch of a failed start is made against this tree. */
+  tree: maybeText,
+  briefing: text,
+});
+
+const ending = z.object({
+  kind: z.enum([
+    ...["landed", "landed-earlier", "approval", "incomplete", "removed"] as const,
+    // These are dead letters.
+    ...["strays", "blocked", "held", "no-change", "failed", "exhausted", "undone"] as const,
+  ]),
+  reason: maybeText,
+  command: maybeText,
+  landedAt: z.optional(z.nullable(z.number())),
+  /** What a blocked agent has written. */
+  words: z.optional(text),
+});
+
+const event = <Type extends string, Shape extends z.core.$ZodShape>(type: Type, shape: Shape) =>
+  z.object({ at: z.number(), type: z.literal(type), ...shape });
+
+export const eventSchema = z.discriminatedUnion("type", [
+  event("cloned", { path: text }),
+  /** The clone is gone, is another worker's, or is of no further use. Its edits become the patch. */
+  event("dropped", {}),
+  /** The job's clones are deleted to free the disk. */
+  event("discarded", {}),
+  event("opened", { round }),
+  /** It is stored before the agent runs. */
+  event("started", { digest: maybeText }),
+  event("ended", { report, changed: z.boolean(), newFiles: z.array(text) }),
+  event("stopped", { stop, ticket: maybeInt }),
+  /** From here on, the task decides. */
+  event("submitted", {}),
+  /** The task is known to be this job's, even if a purge removes its stamp. */
+  event("adopted", { task: z.int() }),
+  /** The message has gone back to its queue. `isAnswer` is false if a fault has come before the next step. */
+  event("released", { reason: maybeText, isAnswer: z.boolean() }),
+  /** A delivery has found the lease of an earlier one. */
+  event("died", {}),
+  event("closed", { ending }),
+  event("retried", { retries: z.int(), ticket: maybeInt, hasNote: z.boolean() }),
+  /** A summary has named the ending. */
+  event("reported", {}),
+  /** The dead letter has been retried or pruned. */
+  event("answered", {}),
+  /** The counts of a record that kept no events. */
+  event("carried", { runs: z.int(), repairs: z.int(), deaths: z.int(), hasBegun: z.boolean() }),
+]);
+
+export type Outcome = z.infer<typeof outcome>;
+export type Report = z.infer<typeof report>;
+export type Stop = z.infer<typeof stop>;
+export type Round = z.infer<typeof round>;
+export type Ending = z.infer<typeof ending>;
+export type Event = z.infer<typeof eventSchema>;
+/** An event before the record has given it a time. */
+export type NewEvent<E = Event> = E extends Event ? Omit<E, "at"> : never;
+
+/** Every host can read a dead letter's reason, so these two tell the others what has happened. */
+export const NO_CHANGE = "the agent changed nothing";
+export const BLOCKED = "the agent is blocked";

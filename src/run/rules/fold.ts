@@ -1,0 +1,195 @@
+/** What follows from a job's events. It is never stored. */
+import type { Ending, Event, Outcome, Round, Stop } from "./events.ts";
+
+export interface Job {
+  readonly clone: string | null;
+  /** `open` waits for a start, and `done` for a submit. Nothing goes on in the clone after `failed`. */
+  readonly work: "none" | "open" | "running" | "done" | "submitted" | "failed";
+  readonly round: Round | null;
+  /** No agent has started in this round yet. */
+  readonly isNewRound: boolean;
+  /** The outcome or stop that no step has answered yet. */
+  readonly news: Outcome | Stop | null;
+  /** No start has failed in the clone. */
+  readonly isSound: boolean;
+  /** The tree from which the clone's unsubmitted edits began, if it has any. */
+  readonly editsFrom: string | null;
+  /** The last clone that was given up with edits, which are offered as a patch. Only that patch outlives `clone`. */
+  readonly earlier: { readonly clone: string | null; readonly tree: string } | null;
+  /** The next prompt explains these two. */
+  readonly stop: Stop | null;
+  readonly pause: Outcome | null;
+  /** The stops that go back to the agent only once, and have. */
+  readonly asked: readonly Stop["kind"][];
+  readonly isTitleRefused: boolean;
+  /** The agent's own commit message. */
+  readonly message: string | null;
+  /** The clone's state when the latest start began. */
+  readonly digest: string | null;
+  readonly lastEnd: Extract<Event, { type: "ended" }> | null;
+  readonly newFiles: readonly string[];
+  readonly runs: number;
+  readonly repairs: number;
+  readonly deaths: number;
+  readonly tip: string | null;
+  readonly task: number | null;
+  /** The agent has started while the key had no task. */
+  readonly hasBegun: boolean;
+  readonly retry: { readonly retries: number; readonly ticket: number | null } | null;
+  readonly waitsFor: string | null;
+  readonly ending: Ending | null;
+  readonly endedAt: number | null;
+  readonly isReported: boolean;
+  readonly isAnswered: boolean;
+}
+
+export const NEW_JOB: Job = {
+  ...{ clone: null, work: "none", round: null, isNewRound: false, news: null, isSound: true },
+  ...{ editsFrom: null, earlier: null, stop: null, pause: null, asked: [], isTitleRefused: false },
+  ...{ message: null, digest: null, lastEnd: null, newFiles: [], runs: 0, repairs: 0, deaths: 0 },
+  ...{ tip: null, task: null, hasBegun: false, retry: null, waitsFor: null },
+  ...{ ending: null, endedAt: null, isReported: false, isAnswered: false },
+};
+
+const WORK_AFTER: Readonly<Record<Outcome["kind"], Job["work"]>> = {
+  ...{ done: "done", blocked: "open", limit: "open", interrupted: "open" },
+  ...{ failed: "failed", crashed: "failed" },
+};
+
+const REOPENED = { ending: null, endedAt: null, isReported: false, isAnswered: false } as const;
+
+function withClone(job: Job, path: string | null): Partial<Job> {
+  const { clone, editsFrom: tree } = job;
+  const earlier = clone !== null && tree !== null ? { clone, tree } : job.earlier;
+  return { clone: path, earlier, editsFrom: null, isSound: true, work: "none", news: null };
+}
+
+/** A round that begins again is paid for already. A conflict is free if the branch has moved. */
+function costOf(job: Job, { cause, ticket, tip }: Round): number {
+  if (cause === "job" || cause === "rebase" || ticket === job.round?.ticket) return 0;
+  return cause === "conflict" && tip !== job.tip ? 0 : 1;
+}
+
+function afterOpening(job: Job, round: Round): Partial<Job> {
+  return {
+    ...{ round, isNewRound: true, tip: round.tip, stop: null, pause: null },
+    work: round.cause === "rebase" ? "done" : "open",
+    repairs: job.repairs + costOf(job, round),
+    ...round.cause === "job" && { newFiles: [], asked: [], repairs: 0, message: null },
+  };
+}
+
+function afterStart(job: Job, digest: string | null): Partial<Job> {
+  const kind = job.news?.kind;
+  return {
+    ...{ ...REOPENED, work: "running", isNewRound: false, news: null, waitsFor: null, digest },
+    runs: job.runs + 1,
+    hasBegun: job.hasBegun || job.round?.ticket === null,
+    repairs: job.repairs + Number(kind === "finding"),
+    asked: kind === "strays" || kind === "title" ? [...job.asked, kind] : job.asked,
+  };
+}
+
+function afterEnd(job: Job, end: Extract<Event, { type: "ended" }>): Partial<Job> {
+  const { report: { outcome, message = job.message }, changed, newFiles } = end;
+  const editsFrom = job.editsFrom ?? (changed ? job.round?.tree ?? null : null);
+  const hasNothingToKeep = editsFrom === null && job.round?.cause === "job" && !job.pause &&
+    !job.stop;
+  // Such a job may go on much later, and then it begins at the new tip.
+  const work = outcome.kind === "interrupted" && hasNothingToKeep
+    ? "none"
+    : WORK_AFTER[outcome.kind];
+  // After a pause, the agent still has to hear its own question.
+  const pause = outcome.kind !== "blocked" && job.pause?.kind === "blocked" ? job.pause : outcome;
+  return {
+    ...{ work, editsFrom, message, newFiles, lastEnd: end, isSound: work !== "failed" },
+    news: work === "done" ? null : outcome,
+    ...work === "open" ? { pause } : { pause: null, stop: null },
+  };
+}
+
+function afterClosing(job: Job, ending: Ending, at: number): Partial<Job> {
+  const hasLanded = ending.kind === "landed" || ending.kind === "landed-earlier";
+  return {
+    ...{ ...REOPENED, ending, endedAt: at, waitsFor: null },
+    ...hasLanded && withClone(job, null),
+    ...(hasLanded || job.editsFrom !== null) && { earlier: null },
+  };
+}
+
+function changeOf(job: Job, event: Event): Partial<Job> {
+  switch (event.type) {
+    case "cloned":
+      return withClone(job, event.path);
+    case "dropped":
+      return withClone(job, null);
+    case "discarded": {
+      const dropped = withClone(job, null);
+      return { ...dropped, earlier: dropped.earlier ? { ...dropped.earlier, clone: null } : null };
+    }
+    case "opened":
+      return afterOpening(job, event.round);
+    case "started":
+      return afterStart(job, event.digest);
+    case "ended":
+      return afterEnd(job, event);
+    case "stopped": {
+      const { stop, ticket } = event;
+      return {
+        ...{ work: stop.kind === "unchanged" ? "failed" : "done", news: stop, stop },
+        round: job.round && { ...job.round, ticket },
+        isTitleRefused: job.isTitleRefused || stop.kind === "title",
+      };
+    }
+    case "submitted": {
+      // An agent that has failed may have gone on editing after its own submit.
+      const editsFrom = job.isSound ? null : job.editsFrom;
+      return { work: "submitted", round: null, news: null, editsFrom, earlier: null };
+    }
+    case "adopted":
+      return { task: event.task };
+    case "released": {
+      const kind = job.news?.kind;
+      const isAnswered = event.isAnswer || kind === "limit" || kind === "interrupted";
+      return { ...REOPENED, news: isAnswered ? null : job.news, waitsFor: event.reason };
+    }
+    case "died": {
+      // The worker may have died amid the install, whose files must not pass for edits.
+      const isUntouched = job.work === "open" && job.isNewRound;
+      return { deaths: job.deaths + 1, ...isUntouched && { work: "failed", isSound: false } };
+    }
+    case "closed":
+      return afterClosing(job, event.ending, event.at);
+    case "retried": {
+      const { retries, ticket, hasNote } = event;
+      // Stopped work is usually just submitted again, but a note has to reach the agent.
+      const needsAgent = job.work === "done" && hasNote;
+      return {
+        ...{
+          ...REOPENED,
+          retry: { retries, ticket },
+          repairs: 0,
+          deaths: 0,
+          asked: [],
+          news: null,
+        },
+        ...needsAgent && { work: "open", pause: { kind: "interrupted" } },
+      };
+    }
+    case "reported":
+      return { isReported: true };
+    case "answered":
+      return { isAnswered: true };
+    case "carried": {
+      const { runs, repairs, deaths, hasBegun } = event;
+      return { runs, repairs, deaths, hasBegun };
+    }
+  }
+}
+
+export const fold = (events: readonly Event[], from: Job = NEW_JOB): Job =>
+  events.reduce((job, event) => ({ ...job, ...changeOf(job, event) }), from);
+
+/** The clones that the job still needs. */
+export const clonesOf = ({ clone, earlier }: Job): string[] =>
+  [clone, earlier?.clone].flatMap((path) => path ?? []);

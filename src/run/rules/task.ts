@@ -1,0 +1,33 @@
+/** What the rules need to know of a job's task. */
+
+/** A part of `TaskStatusDocument`. The job's own claim is not shown. */
+export interface Task {
+  readonly number: number;
+  readonly state: string;
+  readonly needs: "repair" | "requeue" | "parent" | "approval" | "branch" | "person" | null;
+  readonly reason: string | null;
+  readonly landed: string | null;
+  readonly onBranch: boolean | null;
+  readonly claimedBy: string | null;
+  readonly endedAt: number | null;
+  readonly tickets: readonly {
+    readonly ticket: number;
+    readonly candidate: string;
+    readonly state: string;
+  }[];
+}
+
+export const newestTicket = (task: Task | null): number | null =>
+  task?.tickets.at(-1)?.ticket ?? null;
+
+export const hasLanded = ({ state, onBranch }: Task): boolean =>
+  (state === "landed" || state === "empty") && onBranch !== false;
+
+export const isQueued = ({ state }: Task): boolean =>
+  ["queued", "checking", "passed"].includes(state);
+
+export const isInConflict = ({ tickets }: Task): boolean => tickets.at(-1)?.state === "conflict";
+
+/** Whether a lander may land the task without anybody's help. */
+export const landsByItself = (task: Task): boolean =>
+  isQueued(task) || ["requeue", "branch", "parent"].includes(task.needs ?? "");

@@ -1,0 +1,133 @@
+/** A job's state, as the summary, `run --status`, `status` and the report all show it. */
+import { BLOCKED, type Ending, NO_CHANGE } from "./events.ts";
+import type { Job } from "./fold.ts";
+import { hasLanded, isQueued, type Task } from "./task.ts";
+
+export const STATE_WORDS = {
+  "waiting": "waiting",
+  "working": "working",
+  "landing": "landing",
+  "landed": "landed",
+  "no-change": "no change",
+  "needs-person": "needs a person",
+  "failed": "failed",
+  "removed": "removed",
+} as const;
+export type State = keyof typeof STATE_WORDS;
+
+/** The state of each ending, and its `outcome` in `agentq.run/1`. */
+const SHOWN = {
+  "landed": ["landed", "landed"],
+  "landed-earlier": ["landed", "landed-earlier"],
+  "approval": ["needs-person", "approval"],
+  "incomplete": ["needs-person", "incomplete"],
+  "removed": ["removed", "removed"],
+  "strays": ["needs-person", "incomplete"],
+  "blocked": ["needs-person", "dead-letter"],
+  "held": ["needs-person", "dead-letter"],
+  "no-change": ["no-change", "dead-letter"],
+  "failed": ["failed", "dead-letter"],
+  "exhausted": ["failed", "dead-letter"],
+  "undone": ["failed", "dead-letter"],
+} as const satisfies Record<Ending["kind"], readonly [State, string]>;
+
+export const isDeadLetter = ({ kind }: Ending): boolean =>
+  kind === "strays" || SHOWN[kind][1] === "dead-letter";
+
+export const isLanded = ({ kind }: Ending): boolean => SHOWN[kind][0] === "landed";
+
+export interface Letter {
+  readonly reason: string;
+  readonly retries: number;
+  readonly failedAt: number | null;
+}
+
+/** Where the job's message is. A message in processing is `here`, `elsewhere`, or `abandoned` by a dead worker. */
+export type Place = "pending" | "here" | "elsewhere" | "abandoned" | Letter | "gone";
+
+export const STAGES = [
+  ...["waiting", "preparing", "working", "repairing"],
+  ...["landing", "interrupted", "elsewhere"],
+] as const;
+
+export interface View extends Omit<Ending, "kind"> {
+  readonly state: State;
+  readonly outcome: (typeof SHOWN)[Ending["kind"]][1] | "unfinished";
+  readonly stage: (typeof STAGES)[number] | null;
+}
+
+const ending = (kind: Ending["kind"], reason: string | null): Ending => ({
+  kind,
+  reason,
+  command: null,
+});
+
+/** @param since a landing before this time counts as an earlier one */
+export function endingOfTask(task: Task, since: number): Ending {
+  const { number, state, needs, reason, endedAt } = task;
+  if (needs === "approval") return ending("approval", reason);
+  if (!hasLanded(task)) return ending("removed", `task ${number} is ${state}`);
+  const isEarlier = endedAt !== null && endedAt < since;
+  return { ...ending(isEarlier ? "landed-earlier" : "landed", null), landedAt: endedAt };
+}
+
+function endingOfLetter({ reason }: Letter, task: Task | null | undefined): Ending {
+  if (reason === NO_CHANGE && !task) return ending("no-change", reason);
+  return ending(reason.startsWith(BLOCKED) ? "blocked" : "failed", reason);
+}
+
+/**
+ * The ending of a job that has left its queue.
+ * @param task is undefined if the origin was not read, and then the record stands
+ */
+export function endingOf(
+  job: Job,
+  place: Letter | "gone",
+  task: Task | null | undefined,
+  since: number,
+): Ending {
+  // Another machine may have worked on a later retry.
+  const isOutdated = place !== "gone" && place.retries !== (job.retry?.retries ?? 0);
+  const recorded = isOutdated ? null : job.ending;
+  if (task && hasLanded(task)) {
+    // These were recorded with the landing in view.
+    const stands = recorded !== null &&
+      (isLanded(recorded) || recorded.kind === "incomplete" || recorded.kind === "undone");
+    if (stands && (place !== "gone" || !isDeadLetter(recorded))) return recorded;
+    const isNews = place === "gone" || recorded !== null ||
+      (task.endedAt ?? 0) > (place.failedAt ?? Infinity);
+    if (isNews && !stands) return endingOfTask(task, since);
+  }
+  if (place !== "gone") return recorded ?? endingOfLetter(place, task);
+  const isCurrent = recorded?.kind === "removed" ||
+    recorded?.kind === "incomplete" && task?.needs === "approval";
+  if (task && !hasLanded(task) && !isCurrent) return endingOfTask(task, since);
+  if (recorded !== null && !isDeadLetter(recorded)) return recorded;
+  return ending("removed", "it has left its queue without landing");
+}
+
+function stageOf({ work, round, stop, task }: Job): View["stage"] {
+  if (work === "running") return round?.cause === "job" && !stop ? "working" : "repairing";
+  return work === "done" || work !== "open" && task !== null ? "landing" : "preparing";
+}
+
+export function viewOf(job: Job, place: Place, task: Task | null | undefined, since = 0): View {
+  const open = (state: State, stage: View["stage"]): View => ({
+    ...{ state, stage, outcome: "unfinished", command: null },
+    reason: state === "waiting" ? job.waitsFor : null,
+  });
+  switch (place) {
+    case "pending":
+      return open("waiting", "waiting");
+    case "abandoned":
+      return open("waiting", "interrupted");
+    case "elsewhere":
+      return open(task && isQueued(task) ? "landing" : "working", "elsewhere");
+    case "here":
+      return open(stageOf(job) === "landing" ? "landing" : "working", stageOf(job));
+    default: {
+      const { kind, ...rest } = endingOf(job, place, task, since);
+      return { ...rest, state: SHOWN[kind][0], outcome: SHOWN[kind][1], stage: null };
+    }
+  }
+}
