@@ -1,14 +1,13 @@
 /** `run --status`: a table of the jobs, or all that is known about one. */
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
-import { stateOf } from "../../src/run/show/report.ts";
+import { STATE_WORDS } from "../../src/run/rules/view.ts";
 import { shortReason } from "../commands/queue/common.ts";
 import { escapeLine } from "./escape.ts";
 import { describeCounts, namerOf } from "./run.ts";
-import { fittedTable, shortAge, truncate } from "./table.ts";
+import { fittedTable, shortAge } from "./table.ts";
 
-const HEADING = ["JOB", "STATE", "AGE", "RUNS", "TASK", "NEW FILES", "TITLE", "LAST WORDS"];
-const MAX_TITLE = 40;
+const HEADING = ["JOB", "STATE", "AGE", "STARTS", "TASK", "NEW FILES", "TITLE", "LAST WORDS"];
 
 /** The time since the job ended, or else since it began. */
 const ageOf = ({ startedAt, endedAt }: JobReport, now: number): string =>
@@ -19,17 +18,20 @@ export function describeJobs(jobs: readonly JobReport[], now: number, columns: n
   const nameOf = namerOf(jobs);
   const rows = jobs.map((job) => [
     nameOf(job),
-    stateOf(job),
+    STATE_WORDS[job.state],
     ageOf(job, now),
     ...[job.runs, job.task ?? "-", job.newFiles.length].map(String),
-    truncate(job.title ?? "", Math.min(MAX_TITLE, Math.floor(columns / 5))),
+    job.title ?? "",
     (job.blocked ?? job.lastWords?.split("\n").at(-1) ?? "").replace(/\s+/g, " "),
   ]);
   const explained = jobs.filter(({ reason, blocked }) => reason !== null && blocked === null);
   const reasons = [...groupBy(explained, ({ reason }) => reason!)]
     .map(([reason, some]) => escapeLine(`${some.map(nameOf).join(", ")}: ${shortReason(reason)}`));
   return [
-    ...fittedTable([HEADING, ...rows], columns, { name: 0, title: HEADING.length - 1 }),
+    ...fittedTable([HEADING, ...rows], columns, {
+      name: HEADING.length - 2,
+      title: HEADING.length - 1,
+    }),
     "",
     ...reasons,
     `${describeCounts(jobs)}. Add a job's id to see its files, clone, log and next step.`,
@@ -45,7 +47,7 @@ export function describeOneJob(job: JobReport, now: number): string {
     "Reason": job.reason,
     "Started": since(startedAt),
     "Ended": since(endedAt),
-    "Runs": String(runs),
+    "Starts": String(runs),
     "Task": task === null ? null : String(task),
     "New files": newFiles.map(escapeLine).join("\n"),
     "Last words": job.lastWords,
@@ -58,5 +60,5 @@ export function describeOneJob(job: JobReport, now: number): string {
     (value ? value.split(/\r?\n/) : [])
       .map((line, index) => `  ${(index === 0 ? `${name}:` : "").padEnd(12)}${line}`)
   );
-  return [`${id} in ${queue}: ${stateOf(job)}`, ...lines].map(escapeLine).join("\n");
+  return [`${id} in ${queue}: ${STATE_WORDS[job.state]}`, ...lines].map(escapeLine).join("\n");
 }

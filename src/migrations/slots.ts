@@ -7,6 +7,7 @@
  */
 import * as z from "zod/mini";
 import { hash } from "../platform/hash.ts";
+import { eventsOfProgress, NO_PROGRESS } from "./job-records.ts";
 
 const noteSchema = z.object({
   id: z.string(),
@@ -17,13 +18,12 @@ const noteSchema = z.object({
   repairs: z.int(),
   briefing: z.string(),
 });
-type Note = z.infer<typeof noteSchema>;
 
 export interface SlotWork {
   readonly id: string;
   readonly digest: string;
-  /** The fields of the job's record. */
-  readonly progress: Omit<Note, "id" | "digest"> & { hasBegun: true; isSpoiled: boolean };
+  /** Those with which the job's record begins. */
+  readonly events: unknown[];
 }
 
 /** The name of the clone that a note describes. Null for any other file. */
@@ -31,12 +31,16 @@ export const slotOfNote = (file: string): string | null => /^(\d+)\.json$/.exec(
 
 export const begunFileOf = (id: string): string => `${hash("sha256", id)}.job`;
 
+/** The events of a job that has only that file. */
+export const eventsOfBegun = (): unknown[] => eventsOfProgress({ ...NO_PROGRESS, hasBegun: true });
+
 /** Null if the slot keeps no work for a job. */
-export function workOfNote(text: string): SlotWork | null {
+export function workOfNote(text: string, clone: string): SlotWork | null {
   try {
     const { id, digest, ...note } = noteSchema.parse(JSON.parse(text));
-    const progress = { ...note, hasBegun: true as const, isSpoiled: note.stage === "failed" };
-    return note.stage === "idle" ? null : { id, digest, progress };
+    const isSpoiled = note.stage === "failed";
+    const events = eventsOfProgress({ ...NO_PROGRESS, ...note, hasBegun: true, isSpoiled, clone });
+    return note.stage === "idle" ? null : { id, digest, events };
   } catch {
     return null;
   }

@@ -6,8 +6,8 @@ import {
   openClient as openLandingClient,
 } from "../landing/client/commands/mod.ts";
 
-export const readJobs: JobReader = async (context, branch) =>
-  await (await import("./show/overview.ts")).jobRows(context, branch);
+export const readJobs: JobReader = async (context, branch, scope) =>
+  await (await import("./show/overview.ts")).jobRows(context, branch, scope);
 
 /**
  * Opens a client for the landing queue. It does not contact the origin yet.

@@ -1,16 +1,8 @@
-/**
- * `run` joins a job queue to the landing queue. A job holds its message until its task ends.
- *
- *   message ─▶ clone ─▶ agent ─▶ submit with the id as key ─▶ wait ─▶ acknowledge
- *                         ▲                                     │
- *                         └────────────── reopen ◀── refused ◀──┘
- *
- * Begin with decide.ts, which has the rules.
- */
-import { withCallerFlags } from "../advice/spell.ts";
-import { isAgentqError } from "../errors.ts";
+/** `run` joins a job queue to the landing queue. README.md says where to begin. */
+import { spell, withCallerFlags } from "../advice/spell.ts";
+import { AgentqError, isAgentqError } from "../errors.ts";
 import { queueFlagsOf } from "../landing/client/call/caller.ts";
-import { createContext, repositoryOpener } from "../landing/client/call/context.ts";
+import { type Context, createContext, repositoryOpener } from "../landing/client/call/context.ts";
 import { identityLine } from "../landing/clone/working-copy/identity.ts";
 import { absolutePath } from "../platform/fs/directory.ts";
 import { checkArgument } from "../queuefs/arguments.ts";
@@ -18,25 +10,25 @@ import { commandHandler } from "../queuefs/command-handler.ts";
 import type { QueueBackend } from "../queuefs/contract.ts";
 import { checkQueueList } from "../queuefs/names.ts";
 import { startWorker, type Worker } from "../queuefs/worker.ts";
-import { createBlame } from "./rules/blame.ts";
+import { plainCommand } from "./agent/adapter.ts";
 import { openCache } from "./clone/cache.ts";
-import { cleanUp, closeVanished } from "./clone/cleanup.ts";
-import { createDeferrals } from "./worker/deferral.ts";
+import { cleanUp } from "./clone/cleanup.ts";
+import { clientIn, SILENT, sourceOf } from "./clone/source.ts";
+import type { RunDocument } from "./show/schema.ts";
+import { summarize } from "./show/summary.ts";
 import { createHandler } from "./worker/handler.ts";
+import { nightBefore } from "./worker/limits.ts";
 import { keptSlots } from "./worker/old-slots.ts";
 import { checkRun, type RunOptions } from "./worker/options.ts";
-import { openRecords } from "./worker/records.ts";
-import { labelOf, type Run } from "./worker/run.ts";
-import type { RunDocument } from "./show/schema.ts";
-import { clientIn, SILENT, sourceOf } from "./clone/source.ts";
+import { labelOf, nameOf } from "./worker/records.ts";
+import { messagesOf, type Queues, recordsOf, type Run } from "./worker/run.ts";
 import { createStarts } from "./worker/starts.ts";
-import { recordsOf, summarize } from "./show/summary.ts";
+import { closeVanished } from "./worker/vanished.ts";
+import { createWaiting } from "./worker/waiting.ts";
 
-export type { RunEvent, RunOptions } from "./worker/options.ts";
 export type { JobReport, RunDocument } from "./show/schema.ts";
 export { runStatus, type RunStatusOptions } from "./show/status.ts";
-
-const ignore = (): void => {};
+export type { RunEvent, RunOptions } from "./worker/options.ts";
 
 /**
  * Runs the program `agent` on each job of the queues, and lands its edits, as `agentq run` does.
@@ -67,48 +59,19 @@ export async function runJobs(
   const state = options.state && absolutePath(options.state);
   const opener = repositoryOpener(repo);
   const context = createContext({ repo, remote, branch, namespace, state }, opener, signal, SILENT);
+  const draining = new AbortController();
   try {
-    // The agent runs in its clone, but its path is the caller's.
-    const argv = agent.with(0, agent[0]!.includes("/") ? absolutePath(agent[0]!) : agent[0]!);
-    const { failStatus = 65, pauseStatus = 75 } = options.agent ?? {};
-    const how = { ...options.agent, failStatus, pauseStatus };
-    // Each of these fails before a job is taken.
-    commandHandler(queues[0]!, argv, how);
-    const origin = await context.origin();
-    await origin.refs([`${context.namespace}/`], signal);
-    const source = sourceOf(context);
-    identityLine(source.config, "author");
-    const cache = openCache(source, await origin.objectFormat?.(signal) ?? undefined);
-    const deferrals = createDeferrals(backend, queues);
-    const clientOptions = { branch, namespace, state };
-    const { maxAttempts = 5, backoff = {} } = options.worker ?? {};
-    const records = openRecords(source.directory, backend);
-    const failing = recordsOf({ records, queues }).filter((one) => one.hasFailed && !one.ending);
-    const draining = new AbortController();
-    const drain = (why: string): void => draining.abort(why);
-    const run: Run = {
-      ...{ backend, queues, argv, source, cache, deferrals, clientOptions, beganAt: Date.now() },
-      options: { ...options, state, agent: how },
-      records,
-      blame: createBlame({ maxAttempts, backoff }, failing.map(labelOf)),
-      drain,
-      starts: createStarts(drain, options.maxRuns),
-      use: clientIn(cache, clientOptions),
-      seen: new Map((await deferrals.messages()).map(({ queue, id, token }) => [
-        labelOf({ queue, id }),
-        { queue, id, token },
-      ])),
-    };
+    const run = await prepare(context, { backend, queues }, agent, { ...options, state }, draining);
     return await withCallerFlags(() => queueFlagsOf(context), async () => {
       await closeVanished(run);
       await work(run, signal, draining.signal);
       await closeVanished(run);
-      for (const { id, clone } of keptSlots(source)) {
+      for (const { id, clone } of keptSlots(run.source)) {
         const text =
           `an earlier version has kept this job's edits in ${clone}. Once you no longer need them, delete that folder`;
         options.onProgress?.({ kind: "warn", id, text });
       }
-      cleanUp(run);
+      await cleanUp(run.source);
       return await summarize(run);
     });
   } finally {
@@ -117,18 +80,74 @@ export async function runJobs(
   }
 }
 
+/** Whatever would fail every job fails here, before one is taken. */
+async function prepare(
+  context: Context,
+  queues: Queues,
+  agent: readonly string[],
+  options: RunOptions,
+  draining: AbortController,
+): Promise<Run> {
+  const { signal } = context;
+  // The agent runs in its clone, but its path is the caller's.
+  const argv = agent.with(0, agent[0]!.includes("/") ? absolutePath(agent[0]!) : agent[0]!);
+  const { failStatus = 65, pauseStatus = 75 } = options.agent ?? {};
+  const how = { ...options.agent, failStatus, pauseStatus };
+  commandHandler(queues.queues[0]!, argv, how);
+  const origin = await context.origin();
+  const { refs } = await origin.refs(["refs/heads/"], signal);
+  const source = sourceOf(context);
+  identityLine(source.config, "author");
+  const cache = openCache(source, await origin.objectFormat?.(signal) ?? undefined);
+  const { branch, namespace, state } = options;
+  const clientOptions = { branch, namespace, state };
+  if (branch !== undefined && refs.size > 0 && !refs.has(`refs/heads/${branch}`)) {
+    throw missingBranch(context, branch, await cache.branchOf({ namespace, state }, signal));
+  }
+  const target = {
+    url: source.url,
+    namespace: source.namespace,
+    branch: await cache.branchOf(clientOptions, signal),
+  };
+  const landing = { use: clientIn(cache, clientOptions), withOrigin: cache.withOrigin };
+  const drain = (why: string): void => draining.abort(why);
+  const seen = (await messagesOf(queues)).map((one) => ({ ...nameOf(one), token: one.token }));
+  return {
+    ...{ ...queues, source, target, cache, clientOptions, landing, drain, beganAt: Date.now() },
+    adapter: plainCommand(argv),
+    options: { ...options, agent: how },
+    waiting: createWaiting(queues, landing),
+    night: nightBefore(recordsOf({ ...queues, source })),
+    starts: createStarts(drain, options.maxRuns),
+    seen: new Map(seen.map((job) => [labelOf(job), job])),
+  };
+}
+
+function missingBranch({ remote }: Context, branch: string, usual: string): AgentqError {
+  const create = spell("submit", {
+    candidate: `${remote}/${usual}`,
+    createBranch: true,
+    branch,
+    remote,
+  });
+  return new AgentqError("branch-unknown", `the origin has no branch ${JSON.stringify(branch)}`, {
+    hint: `Check the name. To create that branch from ${usual}, run ${create}`,
+    details: { branch },
+  });
+}
+
 async function work(run: Run, signal: AbortSignal, draining: AbortSignal): Promise<void> {
   const { worker: given = {}, graceMs, onProgress } = run.options;
-  const stop = (): void => void worker.stop(graceMs).catch(ignore);
+  const stop = (): void => void worker.stop(graceMs).catch(() => {});
   const worker: Worker = startWorker(run.backend, run.queues, createHandler(run, stop), {
     ...given,
     create: false,
-    // The handler counts the attempts, because a job whose last worker died may have landed.
+    // The rules count the attempts, because a job whose last worker died may have landed.
     maxAttempts: Number.MAX_SAFE_INTEGER,
-    onEvent(event) {
-      given.onEvent?.(event);
-      if (!given.untilEmpty || event.type !== "released") return;
-      run.deferrals.isStuck().then((isStuck) => isStuck && stop(), ignore);
+    async mayTake() {
+      const answer = await run.waiting.look();
+      if (answer === "stuck" && given.untilEmpty) stop();
+      return answer === "take";
     },
   });
   signal.addEventListener("abort", stop);
@@ -136,7 +155,7 @@ async function work(run: Run, signal: AbortSignal, draining: AbortSignal): Promi
   draining.addEventListener("abort", worker.drain);
   try {
     await worker.done;
-    if (draining.aborted && (await run.deferrals.messages()).length > 0) {
+    if (draining.aborted && (await messagesOf(run)).length > 0) {
       onProgress?.({ kind: "warn", text: `the run has ended, because ${draining.reason}` });
     }
   } catch (error) {

@@ -17,7 +17,7 @@ test("--lines gives short ids that differ", async () => {
   const { url } = await open("sqlite");
   const args = [...CLI_ARGUMENTS, "queue", "enqueue", "q", "a\nb", "--lines", "--backend", url];
   const { stdout } = spawnSync(CLI_PROGRAM, args, { encoding: "utf8" });
-  assert.match(stdout, /^([A-Za-z][A-Za-z\d]{9}\n){2}$/);
+  assert.match(stdout, /^([a-z][a-z\d]{11}\n){2}$/);
   assert.equal(new Set(Array.from({ length: 100_000 }, shortId)).size, 100_000);
 });
 

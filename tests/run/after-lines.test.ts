@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { openBackend } from "../../src/queuefs/open.ts";
 import { dependenciesOf } from "../../src/run/job/after-lines.ts";
-import { createDeferrals, readDependencies } from "../../src/run/worker/deferral.ts";
+import { readDependencies } from "../../src/run/job/parents.ts";
 import { readJob } from "../../src/run/job/job-text.ts";
 
 const isKnown = (id: string) => Promise.resolve(["db", "api", "v1.2"].includes(id));
@@ -45,11 +45,11 @@ test("the exact form counts even if it names no job, and in a code block", async
   assert.deepEqual((await read("After: typo\r\n```\nAfter: db\n```")).keys, ["typo", "db"]);
 });
 
-test("among other words, the known jobs count, with a warning", async () => {
+test("among other words, no job counts, and the warning names one of those", async () => {
   for (const line of ["After: v1.2, typo.", "After: once v1.2 has landed"]) {
     const { keys, warnings } = await read(line);
-    assert.deepEqual(keys, ["v1.2"]);
-    assert.match(warnings.join(), /counts only for v1\.2$/);
+    assert.deepEqual(keys, []);
+    assert.match(warnings.join(), /does not wait .* "(typo|once)" is no job's id$/);
   }
 });
 
@@ -73,7 +73,7 @@ test("sentences and code are passed over", async () => {
 
 test("only a line that names nothing but jobs is no title", async () => {
   const titleOf = async (text: string) =>
-    readJob(text, (await dependenciesOf(text, isKnown)).lines).title;
+    readJob("page", text, (await dependenciesOf(text, isKnown)).lines).title;
   assert.equal(await titleOf("- after: db\r\nAdd the page\r\n"), "Add the page");
   assert.equal(await titleOf("After:\n- db\n- api\nAdd the page"), "Add the page");
   for (const title of ["After a crash, restart", "After: login, go home"]) {
@@ -81,11 +81,20 @@ test("only a line that names nothing but jobs is no title", async () => {
   }
 });
 
+test("a job in JSON has its own title, or else its id", () => {
+  const titleOf = (value) => readJob("seven", JSON.stringify(value, null, 1), []).title;
+  assert.equal(titleOf({ body: "Private", title: "Fix #7\nmore" }), "Fix (#7)");
+  for (const value of [{ body: "Private" }, ["a"], { title: " " }, { title: 3 }]) {
+    assert.equal(titleOf(value), "seven");
+  }
+  assert.equal(readJob("seven", "[api] Add it", []).title, "[api] Add it");
+});
+
 test("a job that is enqueued a moment later counts too", async () => {
   const backend = await openBackend("memory:");
   await backend.create("q");
-  const run = { backend, queues: ["q"], deferrals: createDeferrals(backend, ["q"]) };
-  const reading = readDependencies(run, { queue: "q", id: "page" }, "after: db", async () => null);
+  const job = { id: "page", text: "after: db", isNew: true };
+  const reading = readDependencies({ backend, queues: ["q"] }, { use: async () => null }, job);
   await setTimeout(100);
   await backend.enqueue("q", [{ id: "db", data: new Uint8Array(1) }]);
   assert.deepEqual((await reading).keys, ["db"]);

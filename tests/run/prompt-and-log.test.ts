@@ -6,7 +6,7 @@ import { join } from "node:path";
 import { test } from "node:test";
 import { withNote } from "../../src/queuefs/note.ts";
 import { takeBlockedText } from "../../src/run/agent/blocked.ts";
-import { afterBlock, afterRefusal, promptOf } from "../../src/run/agent/briefing.ts";
+import { afterRefusal, promptOf } from "../../src/run/agent/prompt.ts";
 import { digestOf } from "../../src/run/job/job-text.ts";
 import { lastWordsIn, logPathOf, openLog, pruneLogs } from "../../src/run/agent/logs.ts";
 import { tempDir, write } from "../helpers/git.ts";
@@ -14,7 +14,7 @@ import { tempDir, write } from "../helpers/git.ts";
 const MIB = 1024 * 1024;
 
 test("a prompt begins with the job, which a shell can still run, and JSON stays as it is", () => {
-  const record = { briefing: "", remark: afterBlock("Which?\necho no"), hasPatch: true };
+  const record = { pause: { kind: "blocked", words: "Which?\necho no" }, hasPatch: true };
   const input = promptOf(record, "echo job");
   assert.match(input, /^echo job\n[^]*Which\?[^]*\.agentq-earlier\.patch[^]*\.agentq-blocked/);
   assert.equal(execFileSync("sh", { input, encoding: "utf8" }), "job\n");
@@ -26,7 +26,7 @@ test("a prompt says that the files are submitted, and a repair's names no comman
   const report = `To repair it, run: ${command}\nnot ok 1`;
   const result = { reason: "verify command failed", report, command };
   const briefing = afterRefusal({ conflicts: [] }, result, null);
-  const prompt = promptOf({ briefing, remark: "", hasPatch: false }, "Job");
+  const prompt = promptOf({ round: { briefing } }, "Job");
   assert.match(prompt, /not ok 1[^]*When you exit, .* submitted .* need not commit or run agentq/);
   assert.doesNotMatch(prompt, /reopen/);
 });
@@ -47,7 +47,7 @@ test("the blocked file counts in any folder, also if it is empty or a link", () 
 
 test("a long log keeps its end, and old or surplus logs go", () => {
   const directory = tempDir();
-  const pathOf = (id) => logPathOf(directory, { id, token: "t" });
+  const pathOf = (id) => logPathOf({ directory, id, token: "t" });
   const log = openLog(pathOf("new"), assert.ifError);
   for (let n = 0; n < 5; n++) log.write(`${"x".repeat(MIB)}\n`);
   log.mark("start 2");

@@ -1,13 +1,13 @@
 /** The ids of `enqueue --lines`, which people copy from listings. */
 import { randomInt } from "node:crypto";
 
-/** Without I, O and l, which look like digits. */
-const LETTERS = "ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnopqrstuvwxyz";
+/** The store takes no capitals, and l and o look like digits. */
+const LETTERS = "abcdefghijkmnpqrstuvwxyz";
 const CHARACTERS = `${LETTERS}123456789`;
-const LENGTH = 10;
+const LENGTH = 12;
 
 /**
- * An id has 58 random bits, so two of 100,000 are equal about once in 70 million times. It begins with a letter, and so
+ * An id has 60 random bits, so two of 100,000 are equal about once in 200 million times. It begins with a letter, and so
  * reads neither as a flag nor as a task's number.
  */
 export function shortId(): string {

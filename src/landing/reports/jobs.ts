@@ -5,7 +5,8 @@ import { formatTime, type Markup, markup } from "./html.ts";
 export interface JobRow {
   readonly id: string;
   readonly queue: string;
-  /** Its outcome, or the stage of an unfinished job. */
+  readonly title: string | null;
+  /** One of the eight states, in words. */
   readonly state: string;
   /** It is a dead letter that nobody has retried or pruned. */
   readonly hasFailed: boolean;
@@ -25,10 +26,10 @@ export interface JobRow {
 const MAX_ROWS = 200;
 
 function jobRow(job: JobRow): Markup {
-  const { id, queue, state, hasFailed, task, startedAt, runs, newFiles } = job;
-  const colour = hasFailed ? "refused" : state.startsWith("landed") ? "landed" : "running";
+  const { id, queue, state, hasFailed, startedAt, runs, newFiles } = job;
+  const colour = hasFailed ? "refused" : state === "landed" ? "landed" : "running";
   const cells = [
-    task === null ? "" : `task ${task}`,
+    job.title ?? "",
     `${formatTime(startedAt)} · ${counted(runs, "run")}`,
     job.reason ?? job.lastWords?.split("\n").at(-1) ?? "",
   ].map((text) => markup`<span>${text}</span>`);
@@ -45,7 +46,7 @@ function jobRow(job: JobRow): Markup {
 /** @param jobs newest first */
 export function jobsSection(jobs: readonly JobRow[]): Markup | null {
   if (jobs.length === 0) return null;
-  const landed = jobs.filter(({ state }) => state.startsWith("landed")).length;
+  const landed = jobs.filter(({ state }) => state === "landed").length;
   const rows = jobs.toSorted((a, b) => Number(b.hasFailed) - Number(a.hasFailed))
     .slice(0, MAX_ROWS).map(jobRow);
   const more = jobs.length > MAX_ROWS &&

@@ -227,12 +227,14 @@ function* ownTaskProblems({ tasks = [], branch }: QueueStatus): Generator<Draft>
 const MAX_JOB_REASON = 300;
 
 function* jobProblems({ jobs }: Findings): Generator<Draft> {
-  for (const { id, queue, hasFailed, isHeldUp, task, reason, command } of jobs ?? []) {
+  for (
+    const { id, queue, title, state, hasFailed, isHeldUp, task, reason, command } of jobs ?? []
+  ) {
     if (!hasFailed && !isHeldUp) continue;
     const why = (reason ?? "").replace(/\s+/g, " ").slice(0, MAX_JOB_REASON).toWellFormed();
     yield {
       code: hasFailed ? "job-failed" : "job-waiting",
-      message: `job ${id} of ${queue} ${hasFailed ? "has failed" : "waits"}: ${why}`,
+      message: `job ${id} of ${queue}${title ? ` (${title})` : ""}: ${state}: ${why}`,
       ...advice("For its log and the next step, run", command),
       ...{ number: task, key: id, reason },
     };

@@ -2,7 +2,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { attempt } from "../../errors.ts";
+import { attempt, isAgentqError } from "../../errors.ts";
 import { environmentWith } from "../../git/repository/borrowed-login.ts";
 import { findLocalFiles, secretsOfFiles } from "../../landing/checks/checkouts/local-files.ts";
 import { PRIVATE_STORES } from "../../landing/checks/installs/shared-stores.ts";
@@ -13,12 +13,20 @@ import { absolutePath } from "../../platform/fs/directory.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { commandHandler } from "../../queuefs/command-handler.ts";
 import type { Job } from "../../queuefs/contract.ts";
-import { failureReason } from "../../queuefs/worker/reason.ts";
+import {
+  failureReason,
+  isPermanent,
+  PauseRequest,
+  ProgramFailure,
+} from "../../queuefs/worker/reason.ts";
 import type { HandlerContext } from "../../queuefs/worker/types.ts";
 import { secretsIn } from "../../secrets/known-secrets.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
-import { Blocked, takeBlockedText } from "./blocked.ts";
-import { inClone } from "../clone/clones.ts";
+import { withoutOrders } from "../job/job-text.ts";
+import type { Outcome, Report } from "../rules/events.ts";
+import { blockedWith, takeBlockedText, takeText } from "./blocked.ts";
+import { activationIn } from "./environment.ts";
+import { inClone, MESSAGE_FILE } from "../clone/clones.ts";
 import { logPathOf, openLog } from "./logs.ts";
 import { endProcesses, MARK } from "./processes.ts";
 import type { JobRecord } from "../worker/records.ts";
@@ -49,31 +57,64 @@ function secretsOf({ caller, config }: Source, clone: string): string[] {
   return [...secretsIn(process.env, config.entries(), known?.variables), ...known?.local ?? []];
 }
 
-/** @throws {Blocked}, and as the handler of `commandHandler` does */
-export async function startAgent(
-  { argv, options, source }: Run,
-  record: JobRecord,
-  message: Job,
-  prompt: string,
-  context: HandlerContext,
-): Promise<void> {
-  const { state, checks, agent, onProgress } = options;
-  const { id } = record;
-  const clone = record.clone!;
-  const env = {
+function environmentOf(
+  { options: { state, checks }, source }: Run,
+  id: string,
+  clone: string,
+): Record<string, string | undefined> {
+  return {
     ...environmentWith(source.login),
     ...PRIVATE_STORES,
+    ...activationIn(clone),
     // These would lead the agent's commands to the caller's clone.
     AGENTQ_REPO: undefined,
     AGENTQ_REMOTE: undefined,
-    AGENTQ_KEY: message.id,
+    AGENTQ_KEY: id,
     [MARK]: clone,
     ...state !== undefined && { AGENTQ_STATE: state },
     ...checks?.verifyCmd !== undefined && { AGENTQ_VERIFY_CMD: checks.verifyCmd },
   };
-  const secrets = secretsOf(source, clone);
+}
+
+/** What the program's exit says. @throws if it could not be started */
+function outcomeOf(error: unknown, { signal, stopping }: HandlerContext): Outcome {
+  const reason = failureReason(error);
+  if (error instanceof PauseRequest) return { kind: "limit", reason, resetsAt: null };
+  const failure = { reason, publicReason: failureReason(error, { isPublic: true }) };
+  if (isPermanent(error)) return { kind: "failed", ...failure, how: "final" };
+  if (stopping!.aborted) return { kind: "interrupted" };
+  if (signal.aborted) return { kind: "crashed" };
+  if (isAgentqError(error)) throw error;
+  return { kind: "failed", ...failure, how: error instanceof ProgramFailure ? "exit" : "certain" };
+}
+
+/** Adds what the agent has left for us in its clone, whatever its program. */
+function withFiles(report: Report, clone: string, redact: (text: string) => string): Report {
+  const words = takeBlockedText(clone);
+  const text = takeText(join(clone, MESSAGE_FILE))?.replace(/\r\n?/g, "\n").trim();
+  // The message would be published, so one with a secret is not used.
+  if (text && redact(text) === text) report = { ...report, message: withoutOrders(text) };
+  if (words !== null) return { ...report, outcome: blockedWith(redact(words)) };
+  // The search for the repository would go on in the folders above.
+  if (report.outcome.kind !== "done" || fs.existsSync(join(clone, ".git"))) return report;
+  const reason = "the agent has deleted its .git";
+  return { ...report, outcome: { kind: "failed", reason, publicReason: reason, how: "certain" } };
+}
+
+/** @throws `command-not-started`, `current-directory-gone` */
+export async function startAgent(
+  run: Run,
+  record: JobRecord,
+  message: Job,
+  prompt: string,
+  context: HandlerContext,
+): Promise<Report> {
+  const { agent, onProgress } = run.options;
+  const { id, job } = record;
+  const clone = job.clone!;
+  const secrets = secretsOf(run.source, clone);
   const redact = redactorFor(secrets);
-  const log = openLog(logPathOf(source.directory, record), (error) => {
+  const log = openLog(logPathOf(record), (error) => {
     onProgress?.({ kind: "warn", id, text: `its log is incomplete: ${failureReason(error)}` });
   });
   const output = splitBlocks(redact, secrets, (block) => {
@@ -81,29 +122,27 @@ export async function startAgent(
     log.write(text);
     onProgress?.({ kind: "output", id, text });
   });
-  const handler = commandHandler(context.queue!, argv, {
-    ...{ ...agent, cwd: clone, env, redact },
+  const session = run.adapter.begin(output.add);
+  const handler = commandHandler(context.queue!, session.argv, {
+    ...{ ...agent, cwd: clone, env: environmentOf(run, id, clone), redact },
     onOutput(chunk, from) {
-      output.add(chunk, from);
+      session.read(chunk, from);
       return agent?.onOutput?.(chunk, from);
     },
   });
   if (agent?.logDir !== undefined) ignoreLogs(join(absolutePath(agent.logDir), context.queue!));
   // A worker may have died before it could read the last one.
   takeBlockedText(clone);
-  log.mark(`start ${record.runs}`);
-  let failure: unknown;
+  log.mark(`start ${job.runs}`);
+  let [exit, ending]: [Outcome, string] = [{ kind: "done" }, "exit status 0"];
   try {
     await handler({ ...message, data: new TextEncoder().encode(prompt) }, context);
   } catch (error) {
-    failure = error;
+    [exit, ending] = [outcomeOf(error, context), failureReason(error, { isPublic: true })];
   }
+  const report = session.end(exit);
   output.flush();
-  log.mark(failure === undefined ? "exit status 0" : failureReason(failure, { isPublic: true }));
+  log.mark(ending);
   await endProcesses(clone);
-  const words = takeBlockedText(clone);
-  if (words !== null) throw new Blocked(redact(words));
-  if (failure !== undefined) throw failure;
-  // The search for the repository would go on in the folders above.
-  if (!fs.existsSync(join(clone, ".git"))) throw new Error("the agent has deleted its .git");
+  return withFiles(report, clone, redact);
 }

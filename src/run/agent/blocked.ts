@@ -4,7 +4,8 @@ import { join } from "node:path";
 import { attempt } from "../../errors.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { readHead } from "../../queuefs/binary.ts";
-import { excerpt, PermanentFailure, withSummary } from "../../queuefs/worker/reason.ts";
+import { excerpt } from "../../queuefs/worker/reason.ts";
+import type { Outcome } from "../rules/events.ts";
 
 export const BLOCKED_FILE = ".agentq-blocked";
 
@@ -12,17 +13,11 @@ const MAX_BYTES = 64 * 1024;
 const MAX_WORDS = 1900;
 const UNSEARCHED: readonly string[] = [".git", "node_modules"];
 
-export class Blocked extends PermanentFailure {
-  readonly words: string;
-
-  /** @param words are redacted already */
-  constructor(words: string) {
-    const kept = excerpt(words.replace(/\r\n?/g, "\n").trim(), MAX_WORDS) || "it gave no reason";
-    super(`the agent is blocked: ${kept}`);
-    this.words = kept;
-    withSummary(this, "the agent is blocked");
-  }
-}
+/** @param text is redacted already */
+export const blockedWith = (text: string): Outcome => ({
+  kind: "blocked",
+  words: excerpt(text.replace(/\r\n?/g, "\n").trim(), MAX_WORDS) || "it gave no reason",
+});
 
 /** An agent may have changed its directory before it wrote the file. */
 function* blockedFilesIn(directory: string): Generator<string> {
@@ -33,12 +28,17 @@ function* blockedFilesIn(directory: string): Generator<string> {
   }
 }
 
+/** Removes a file that the agent has written for us, and returns its text. */
+export function takeText(path: string): string | null {
+  const stat = attempt(() => fs.lstatSync(path));
+  if (stat === undefined) return null;
+  const bytes = stat.isFile() ? readHead(path, MAX_BYTES)?.head : undefined;
+  writingTo(path, () => fs.rmSync(path, { recursive: true }));
+  return new TextDecoder().decode(bytes);
+}
+
 /** Removes the clone's files of that name, and returns their text. Null if there is none. */
 export function takeBlockedText(clone: string): string | null {
-  const texts = [...blockedFilesIn(clone)].map((path) => {
-    const bytes = fs.lstatSync(path).isFile() ? readHead(path, MAX_BYTES)?.head : undefined;
-    writingTo(path, () => fs.rmSync(path, { recursive: true }));
-    return new TextDecoder().decode(bytes);
-  });
+  const texts = [...blockedFilesIn(clone)].map(takeText);
   return texts.length === 0 ? null : texts.join("\n");
 }

@@ -12,7 +12,7 @@ import { USUAL_FOLDERS } from "../../landing/client/commands/warm/steps.ts";
 import { branchConfigAt } from "../../landing/settings/branch-config.ts";
 import { failureReason, PauseRequest } from "../../queuefs/worker/reason.ts";
 import { endProcesses, MARK } from "./processes.ts";
-import type { HeldRecord } from "../worker/records.ts";
+import type { JobRecord } from "../worker/records.ts";
 import type { Run } from "../worker/run.ts";
 
 /** A job's clone runs the caller's hooks, so the project's installers need add none. */
@@ -29,17 +29,15 @@ const namesFileIn = (clone: string, sandbox: readonly string[]): boolean =>
 
 /**
  * Returns what the agent should be told after its prompt, which is usually nothing.
- * @param branch that of the job's task, if it has one
  * @throws {PauseRequest} if the run is stopped meanwhile, which keeps the clone's edits
  */
 export async function provideDependencies(
   run: Run,
-  job: HeldRecord["current"],
-  branch: string | undefined,
+  { id, job }: JobRecord,
   signal: AbortSignal,
 ): Promise<string> {
   const { options, source: { state, url } } = run;
-  const [id, clone] = [job.id, job.clone!];
+  const clone = job.clone!;
   const notes: string[] = [];
   function warn(text: string): void {
     options.onProgress?.({ kind: "warn", id, text });
@@ -51,11 +49,8 @@ export async function provideDependencies(
   const repository = openRepository(clone);
   try {
     // An agent in a container must not choose how the host installs, so the settings are the branch's.
-    const tip = branch === undefined
-      ? job.base
-      : repository.refs.get(`refs/remotes/origin/${branch}`);
-    const config = attempt(() => branchConfigAt(repository.objects, tip));
-    const hasEdits = branch !== undefined || job.briefing !== "";
+    const config = attempt(() => branchConfigAt(repository.objects, job.tip));
+    const hasEdits = job.round?.cause !== "job" || !job.isNewRound;
     if (!config?.setup || hasEdits && namesFileIn(clone, config.sandbox)) return "";
     // An install could undo those edits.
     if (hasUnstagedWork(repository, USUAL_FOLDERS)) return NOT_INSTALLED;

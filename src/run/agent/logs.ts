@@ -17,10 +17,12 @@ const MAX_LAST_WORDS = 1000;
 /** It begins each line that is not the agent's. */
 const OWN_LINE = "--- agentq: ";
 
+/** The job's other files lie beside its log, and go as logs do. */
 export const logPathOf = (
-  directory: string,
-  { id, token }: { readonly id: string; readonly token: string },
-): string => join(directory, "logs", `${id.replace(/[^\w-]/g, "_").slice(0, 40)}-${token}.log`);
+  { directory, id, token }: Record<"directory" | "id" | "token", string>,
+  extension = "log",
+): string =>
+  join(directory, "logs", `${id.replace(/[^\w-]/g, "_").slice(0, 40)}-${token}.${extension}`);
 
 function tailOf(path: string, bytes: number): string {
   const fd = fs.openSync(path, "r");

@@ -9,9 +9,15 @@ import { initRepository } from "../../git/repository/init.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { openOrigin } from "../../git/transport/origin.ts";
 import type { ObjectFormat, Origin } from "../../git/types.ts";
+import {
+  createContext,
+  followingSettings,
+  type Settings,
+} from "../../landing/client/call/context.ts";
+import { openSession } from "../../landing/client/call/session.ts";
 import { replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
 import { temporaryDirectory } from "../../platform/fs/temporary.ts";
-import { configText, openPlace, type Place, type Source } from "./source.ts";
+import { configText, openPlace, type Place, SILENT, type Source } from "./source.ts";
 
 /** Each fetch adds a pack. In between, a new clone fetches the latest commits for itself. */
 const REFRESH_MS = 3600_000;
@@ -20,6 +26,8 @@ export interface Cache extends Place {
   /** Returns the path to clone from. */
   refresh(signal: AbortSignal): Promise<string>;
   withOrigin<T>(use: (origin: Origin, cache: Repository) => Promise<T>): Promise<T>;
+  /** The name of the branch that these settings select. */
+  branchOf(settings: Settings, signal: AbortSignal): Promise<string>;
 }
 
 export function openCache(source: Source, format: ObjectFormat | undefined): Cache {
@@ -55,6 +63,20 @@ export function openCache(source: Source, format: ObjectFormat | undefined): Cac
   return {
     ...place,
     withOrigin,
+    async branchOf(settings, signal) {
+      const repository = openPlace(place);
+      const opener = Object.assign(() => repository, {
+        problem: () => null,
+        close: repository.close,
+      });
+      const context = followingSettings(createContext(settings, opener, signal, SILENT));
+      try {
+        return (await openSession(context)).queue.names.branchName;
+      } finally {
+        context.close();
+        opener.close();
+      }
+    },
     async refresh(signal) {
       if (source.isLocal) return source.url;
       if (latest === undefined || Date.now() - latest.at > REFRESH_MS) {

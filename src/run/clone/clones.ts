@@ -42,7 +42,7 @@ const cloneIn = (source: Source, name: string): string => join(clonesOf(source),
 export const newClonePath = (source: Source, id: string): string =>
   cloneIn(source, `${nameOf(id)}-${randomBytes(4).toString("hex")}`);
 
-/** See earlier-edits.ts. */
+/** See patch.ts. */
 export const PATCH_FILE = ".agentq-earlier.patch";
 
 /** The agent may write its commit's message here. */
@@ -89,11 +89,11 @@ export function inClone<T>(directory: string, read: (clone: Repository) => T): T
 export async function makeClone(
   { source, cache }: { readonly source: Source; readonly cache: Cache },
   directory: string,
-  { id, token }: { readonly id: string; readonly token: string },
+  { token }: { readonly token: string },
   options: ClientOptions & { readonly signal: AbortSignal },
 ): Promise<void> {
   const from = await cache.refresh(options.signal);
-  let { branch } = await cloneFrom(from, {
+  await cloneFrom(from, {
     ...{ directory, branch: options.branch, namespace: source.namespace, signal: options.signal },
     // The other jobs need the CPU more than this one needs to start soon.
     oneThread: true,
@@ -107,16 +107,15 @@ export async function makeClone(
   });
   if (!source.isLocal) {
     const use = clientIn({ directory, settings: cache.settings }, options);
-    branch = (await use((client) => client.start())).branch ?? branch;
+    await use((client) => client.start());
   }
-  protectClone(source, directory, [branch, ownBranchOf(id)], token);
+  protectClone(source, directory, token);
 }
 
 /** Gives a clone what protects the caller's own: its settings, hooks, excludes, attributes and local files. */
 export function protectClone(
   source: Source,
   directory: string,
-  _branches: readonly string[],
   token: string,
 ): void {
   const { caller, settings } = source;

@@ -11,6 +11,9 @@ import { headTree } from "../../git/worktree/status.ts";
 import { listedPaths } from "../../merge/listed-paths.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import { hash } from "../../platform/hash.ts";
+import { quietly } from "../../platform/quietly.ts";
+import type { NewEvent, Report } from "../rules/events.ts";
+import type { Job } from "../rules/fold.ts";
 import { inClone } from "./clones.ts";
 
 /** A larger file is compared by its size. */
@@ -46,8 +49,13 @@ export const workIn = (clone: string): Work | undefined =>
   });
 
 /** Adds the files that one start of the agent has created to those of the starts before it. */
-export function newFilesIn(clone: string, known: string[], before?: Work, after?: Work): string[] {
-  if (before === undefined || after === undefined) return known;
+function newFilesIn(
+  clone: string,
+  known: readonly string[],
+  before?: Work,
+  after?: Work,
+): string[] {
+  if (before === undefined || after === undefined) return [...known];
   const added = reading(clone, ({ objects, refs }) => {
     const trees = treePaths(objects);
     // The agent may have fetched the files of other jobs.
@@ -66,4 +74,21 @@ export function newFilesIn(clone: string, known: string[], before?: Work, after?
       0,
       MAX_NEW_FILES,
     );
+}
+
+/** The event that ends the job's open start. After a crash, nobody knows the work `before` it. */
+export function endOfStart(job: Job, report: Report, before?: Work): NewEvent {
+  const after = workIn(job.clone!);
+  const newFiles = newFilesIn(job.clone!, job.newFiles, before, after);
+  return { type: "ended", report, changed: after?.digest !== job.digest, newFiles };
+}
+
+/** A git command that was killed leaves these. Call it only once the agent's processes have ended. */
+export function removeGitLocks(clone: string): void {
+  const gitDir = join(clone, ".git");
+  quietly(() => {
+    const refs = fs.readdirSync(join(gitDir, "refs"), { recursive: true, encoding: "utf8" });
+    const paths = [...fs.readdirSync(gitDir), ...refs.map((path) => join("refs", path))];
+    for (const path of paths.filter((one) => one.endsWith(".lock"))) fs.rmSync(join(gitDir, path));
+  });
 }

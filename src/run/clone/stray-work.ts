@@ -9,7 +9,7 @@ import { absorbedBy } from "../../landing/clone/working-copy/absorbed.ts";
 import { listDrafts } from "../../landing/clone/working-copy/switch/drafts.ts";
 import { listWorktrees } from "../../landing/reports/worktrees/list.ts";
 import { inClone } from "./clones.ts";
-import type { Task } from "../rules/decide.ts";
+import type { Task } from "../rules/task.ts";
 
 const candidatesOf = (task: Task | null): Oid[] =>
   task?.tickets.map(({ candidate }) => candidate) ?? [];

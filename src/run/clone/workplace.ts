@@ -1,4 +1,4 @@
-/** What one delivery of a job holds: the job's record, and the lock of its clone. */
+/** The clone of one delivery, and its lock. */
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import {
@@ -12,30 +12,34 @@ import { realPath } from "../../landing/checks/checkouts/checkouts.ts";
 import { markShortLived } from "../../landing/checks/checkouts/shared-pool.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
-import { folderOf, makeClone, newClonePath, removeClone } from "./clones.ts";
-import { writeEarlierEdits } from "./earlier-edits.ts";
+import { folderOf, makeClone, newClonePath, placeOf, removeClone } from "./clones.ts";
+import { quietly } from "../../platform/quietly.ts";
+import type { NewEvent } from "../rules/events.ts";
+import { clonesOf, fold } from "../rules/fold.ts";
+import { endOfStart } from "./edits.ts";
+import { offerPatch } from "./patch.ts";
 import { endProcesses } from "../agent/processes.ts";
 import type { HeldRecord } from "../worker/records.ts";
 import type { Run } from "../worker/run.ts";
 import { clientIn, type UseClient } from "./source.ts";
 
 export interface Workplace {
-  readonly record: HeldRecord;
   /** Calls a client in the job's clone, which must exist. */
   readonly use: UseClient;
+  hasEdits(): Promise<boolean>;
+  /** Appends an event, and removes the clones that the job then no longer needs. */
+  note(event: NewEvent): Promise<void>;
   /** Takes the record's clone. Returns false if another worker still has it, with work that must go on. */
   enter(): Promise<boolean>;
-  /** Replaces the job's clone with a new one. That of a failed attempt stays, as the record's `earlier`. */
+  /** Replaces the job's clone with a new one, which gets the patch of the last edits that were given up. */
   renewClone(): Promise<void>;
-  discardClone(): Promise<void>;
-  discardEarlier(): void;
   leave(): void;
 }
 
 const watchers = new Map<string, ReturnType<typeof watchSilence>>();
 
 /** Returns null if another worker may be using the clone. */
-export function lockClone(clone: string): WorktreeLock | null {
+function lockClone(clone: string): WorktreeLock | null {
   const folder = folderOf(clone);
   const directory = dirname(folder);
   writingTo(directory, () => fs.mkdirSync(directory, { recursive: true, mode: 0o700 }));
@@ -44,9 +48,21 @@ export function lockClone(clone: string): WorktreeLock | null {
   return takeWorktreeLock(directory, basename(folder));
 }
 
+/** Removes a clone unless a worker uses it. It never throws, because the next run tries again. */
+export function removeIfFree(clone: string, isUnwanted: () => boolean = () => true): void {
+  quietly(() => {
+    const lock = lockClone(clone);
+    try {
+      if (lock !== null && isUnwanted()) removeClone(clone);
+    } finally {
+      lock?.release();
+    }
+  });
+}
+
 /** Takes a clone's submissions out of the outbox, from which any later command would deliver an unsent one. */
-export async function forgetSubmissions({ source }: Run, clone: string): Promise<void> {
-  const outbox = await openOutbox(source.state);
+export async function forgetSubmissions(state: string, clone: string): Promise<void> {
+  const outbox = await openOutbox(state);
   const gitDir = realPath(join(clone, ".git"));
   const own = (await outbox?.list())?.filter(({ repository }) => realPath(repository) === gitDir);
   if (own?.length) await outbox!.forget(own);
@@ -57,6 +73,8 @@ export function openWorkplace(
   record: HeldRecord,
   options: ClientOptions & { readonly signal: AbortSignal },
 ): Workplace {
+  const { source } = run;
+  const use: UseClient = (call) => clientIn(placeOf(source, record.job.clone!), options)(call);
   let lock: WorktreeLock | null = null;
 
   function leave(): void {
@@ -64,62 +82,45 @@ export function openWorkplace(
     lock = null;
   }
 
-  async function discardClone(): Promise<void> {
-    const { clone } = record.current;
-    if (clone === null) return;
-    await forgetSubmissions(run, clone);
-    record.update({ clone: null, isSpoiled: false });
-    removeClone(clone);
-    leave();
-  }
-
-  function discardEarlier(): void {
-    const { earlier } = record.current;
-    if (earlier === null) return;
-    record.update({ earlier: null });
-    removeClone(earlier);
-  }
-
-  async function setAside(clone: string): Promise<void> {
-    discardEarlier();
-    await forgetSubmissions(run, clone);
-    record.update({ clone: null, isSpoiled: false, earlier: clone });
-    leave();
+  async function note(event: NewEvent): Promise<void> {
+    const before = record.job;
+    const after = fold([{ at: 0, ...event }], before);
+    const leavesClone = before.clone !== null && after.clone !== before.clone;
+    if (leavesClone) await forgetSubmissions(source.state, before.clone!);
+    record.update({}, event);
+    if (leavesClone) leave();
+    for (const clone of clonesOf(before)) if (!clonesOf(after).includes(clone)) removeIfFree(clone);
   }
 
   return {
-    ...{ record, leave, discardClone, discardEarlier },
-    use: (call) =>
-      clientIn({ directory: record.current.clone!, settings: run.source.login }, options)(call),
+    ...{ use, note, leave },
+    hasEdits: async () => (await use((client) => client.diff())).files.length > 0,
     async enter() {
-      const { clone, stage, ticket } = record.current;
-      if (clone === null) return true;
-      if (fs.existsSync(join(clone, ".git"))) {
-        lock = lockClone(clone);
-        if (lock !== null) return await endProcesses(clone).then(() => true);
-        if (stage === "finished" || stage === "unfinished") return false;
+      const { job } = record;
+      if (job.clone === null) return true;
+      if (fs.existsSync(join(job.clone, ".git"))) {
+        lock = lockClone(job.clone);
+        if (lock !== null) return await endProcesses(job.clone).then(() => true);
+        if (job.work === "open" || job.work === "done") return false;
+        // Its worker is frozen, or has died where we cannot see that, as in another container.
+        if (job.work === "running") await note(endOfStart(job, { outcome: { kind: "crashed" } }));
       }
-      const isRepair = stage !== "idle" && ticket !== null;
-      record.update({ clone: null, isSpoiled: false, stage: isRepair ? "failed" : "idle" });
+      await note({ type: "dropped" });
       return true;
     },
     async renewClone() {
-      const { clone: old, isSpoiled } = record.current;
-      if (old !== null && isSpoiled) await setAside(old);
-      else await discardClone();
-      const clone = newClonePath(run.source, record.current.id);
-      lock = lockClone(clone);
+      if (record.job.clone !== null) await note({ type: "dropped" });
+      const path = newClonePath(source, record.id);
+      lock = lockClone(path);
       try {
-        await makeClone(run, clone, record.current, options);
-        markShortLived({ commonDir: join(clone, ".git") });
-        record.update({ clone });
+        await makeClone(run, path, record, options);
+        markShortLived({ commonDir: join(path, ".git") });
+        await note({ type: "cloned", path });
       } catch (error) {
-        removeClone(clone);
+        removeClone(path);
         throw error;
       }
-      const { earlier, startTree } = record.current;
-      // The failed agent may have damaged its clone, and the job can do without.
-      if (earlier && startTree) await writeEarlierEdits(earlier, startTree, clone).catch(() => {});
+      await offerPatch(record);
     },
   };
 }

@@ -1,4 +1,4 @@
-/** Reads the `After:` lines of a job. Ordinary text has such lines too, so most count only as far as they name jobs. */
+/** Reads the `After:` lines of a job. Ordinary text has such lines too, so a line counts only if it has nothing but ids. */
 
 export interface AfterLine {
   /** With the items of a list below it. */
@@ -6,8 +6,8 @@ export interface AfterLine {
   readonly words: readonly string[];
   /**
    * - `exact`: it is spelled `After: ID`, and counts whether or not that job exists.
-   * - `label`: it has a colon, and each word that is a known job counts.
-   * - `sentence`: it has no colon, and counts if all its words are known jobs.
+   * - `label`: it has a colon. It counts if all its words are known jobs, and otherwise gets a warning.
+   * - `sentence`: it has no colon, and gets no warning.
    */
   readonly form: "exact" | "label" | "sentence";
 }
@@ -66,9 +66,9 @@ function itemsBelow(lines: readonly string[]): string[] {
 export interface Dependencies {
   /** The ids of the jobs that must land first. */
   readonly keys: readonly string[];
-  /** The lines that say nothing else. */
+  /** The lines that name them. */
   readonly lines: readonly string[];
-  /** One for each line with a colon that does not count in full. */
+  /** One for each line with a colon that does not count. */
   readonly warnings: readonly string[];
 }
 
@@ -76,29 +76,24 @@ export async function dependenciesOf(
   text: string,
   isKnown: (id: string) => Promise<boolean>,
 ): Promise<Dependencies> {
-  const keys = new Set<string>();
-  const whole: string[] = [];
+  const counted: AfterLine[] = [];
   const warnings: string[] = [];
   let lookups = 0;
-  for (const { lines, words, form } of afterLines(text)) {
-    const known: string[] = [];
-    for (const word of words) {
-      if (form === "exact" || lookups++ < MAX_LOOKUPS && await isKnown(word)) known.push(word);
-      else if (form === "sentence") break;
-    }
-    if (known.length === words.length) whole.push(...lines);
-    else if (form === "sentence") continue;
-    else {
-      const quoted = JSON.stringify(lines.join(" ").trim().slice(0, 100));
+  async function firstUnknown(words: readonly string[]): Promise<string | undefined> {
+    for (const word of words) if (lookups++ >= MAX_LOOKUPS || !await isKnown(word)) return word;
+  }
+
+  for (const line of afterLines(text)) {
+    const unknown = line.form === "exact" ? undefined : await firstUnknown(line.words);
+    if (unknown === undefined) counted.push(line);
+    else if (line.form === "label") {
+      const quoted = JSON.stringify(line.lines.join(" ").trim().slice(0, 100));
+      const word = JSON.stringify(unknown.slice(0, 100));
       warnings.push(
-        known.length === 0
-          ? `the line ${quoted} names no job, so this job does not wait`
-          : `the line ${quoted} has words that are no jobs, so it counts only for ${
-            known.join(", ")
-          }`,
+        `this job does not wait for the line ${quoted}, because ${word} is no job's id`,
       );
     }
-    known.forEach((key) => keys.add(key));
   }
-  return { keys: [...keys], lines: whole, warnings };
+  const keys = [...new Set(counted.flatMap(({ words }) => words))];
+  return { keys, lines: counted.flatMap(({ lines }) => lines), warnings };
 }

@@ -1,4 +1,5 @@
 /** Reads a job's text. Only its title is published. */
+import { attempt } from "../../errors.ts";
 import { withoutSkipMarkers } from "../../landing/integrate/skip-ci.ts";
 import { hash } from "../../platform/hash.ts";
 import { withoutNotes } from "../../queuefs/note.ts";
@@ -32,17 +33,27 @@ export const digestOf = (data: Uint8Array | null): string =>
   hash("sha256", withoutNotes(new TextDecoder().decode(data ?? undefined)).trim()).slice(0, 12);
 
 /**
- * @param skipped the lines that only name other jobs, and so are no title
- * @throws {PermanentFailure} if the text has no title that can be published
+ * The line that becomes the job's title. That of a job in JSON is its `title`, or else its id.
+ * @param skipped the lines that only name other jobs
  */
-export function readJob(text: string, skipped: readonly string[]): JobText {
-  const first = linesOf(text).find((line) => line.trim() !== "" && !skipped.includes(line));
-  if (first === undefined) throw new PermanentFailure("the job has no text");
+export function titleLineOf(id: string, text: string, skipped: readonly string[]): string | null {
+  const json = /^\s*[[{]/.test(text) ? attempt(() => JSON.parse(text)) : undefined;
+  const title = typeof json?.title === "string" ? `${json.title}\n${id}` : id;
+  const lines = linesOf(json === undefined ? text : title);
+  return lines.find((line) => line.trim() !== "" && !skipped.includes(line)) ?? null;
+}
+
+export const asTitle = (line: string): string =>
+  withoutOrders(line.replace(/\p{Cc}/gu, " ").trim().slice(0, MAX_TITLE).toWellFormed());
+
+/** @throws {PermanentFailure} if the text has no title that can be published */
+export function readJob(id: string, text: string, skipped: readonly string[]): JobText {
+  const first = titleLineOf(id, text, skipped);
+  if (first === null) throw new PermanentFailure("the job has no text");
   if (withoutSecrets(first) !== first) {
     throw new PermanentFailure(
       "the job's first line has a secret, and would be published as the commit's title",
     );
   }
-  const title = first.replace(/\p{Cc}/gu, " ").trim().slice(0, MAX_TITLE).toWellFormed();
-  return { text, title: withoutOrders(title) };
+  return { text, title: asTitle(first) };
 }

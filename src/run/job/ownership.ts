@@ -4,11 +4,16 @@
  */
 import { isAgentqError } from "../../errors.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
-import type { Cache } from "../clone/cache.ts";
-import type { JobRecord } from "../worker/records.ts";
-import type { UseClient } from "../clone/source.ts";
+import type { Job } from "../rules/fold.ts";
+import type { Landing } from "./landing.ts";
 
-export const trailerOf = (token: string): string => `Job-Stamp: ${token}`;
+const trailerOf = (token: string): string => `Job-Stamp: ${token}`;
+
+/** Adds the token to the message's own trailers, as the hook does, which a tool may have displaced. */
+export function withTrailer(message: string, token: string): string {
+  const hasTrailers = /\n\n(?:[\w-]+: .*\n)*[\w-]+: .*$/.test(message);
+  return `${message}${hasTrailers ? "\n" : "\n\n"}${trailerOf(token)}`;
+}
 
 /**
  * The end of a `prepare-commit-msg` hook. The trailer joins the message's own trailers, because git and hosts read only
@@ -39,16 +44,11 @@ echo "$trailer" >>"$1"
 const tokensIn = (message: string): string[] =>
   [...message.matchAll(/^Job-Stamp: (\w+)$/gm)].map(([, token]) => token!);
 
-export const taskOrNull = (use: UseClient, key: string): Promise<TaskStatusDocument | null> =>
-  use((client) => client.task({ key })).catch((error) =>
-    isAgentqError(error, "task-unknown") ? null : Promise.reject(error)
-  );
-
 /** A repair may have replaced the task's message, and then its commits still have the token. */
-async function tokensOf(cache: Cache, { message, tickets }: TaskStatusDocument): Promise<string[]> {
-  if (tokensIn(message).length > 0) return tokensIn(message);
-  const candidates = [...new Set(tickets.map(({ candidate }) => candidate))];
-  const commits = await cache.withOrigin((origin) => origin.readCommits(candidates))
+async function tokensOf(landing: Landing, task: TaskStatusDocument): Promise<string[]> {
+  if (tokensIn(task.message).length > 0) return tokensIn(task.message);
+  const candidates = [...new Set(task.tickets.map(({ candidate }) => candidate))];
+  const commits = await landing.withOrigin((origin) => origin.readCommits(candidates))
     // A purge removes them.
     .catch((error) => isAgentqError(error) && !error.retryable ? null : Promise.reject(error));
   return [...commits?.values() ?? []].flatMap((data) => tokensIn(new TextDecoder().decode(data)));
@@ -56,11 +56,12 @@ async function tokensOf(cache: Cache, { message, tickets }: TaskStatusDocument):
 
 /** A task without any token is the job's only if the record shows that the key was free when the agent began. */
 export async function isOwnTask(
-  cache: Cache,
+  landing: Landing,
   task: TaskStatusDocument,
-  job: Pick<JobRecord, "token" | "task" | "hasBegun">,
+  token: string | undefined,
+  job: Pick<Job, "task" | "hasBegun">,
 ): Promise<boolean> {
   if (job.task === task.number) return true;
-  const tokens = await tokensOf(cache, task);
-  return tokens.length > 0 ? tokens.includes(job.token) : job.hasBegun;
+  const tokens = await tokensOf(landing, task);
+  return tokens.length > 0 ? tokens.some((one) => one === token) : job.hasBegun;
 }

@@ -1,76 +1,201 @@
-/**
- * Chooses a job's next step from its task and its record. It does no I/O.
- *
- * The task is read from the origin before every step, so a job may stop anywhere and go on in any process.
- */
-import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
-import type { JobRecord } from "../worker/records.ts";
+/** Chooses a job's next step. The facts are read before every step, so a job may stop anywhere and go on in any process. */
+import { BLOCKED, type Ending, NO_CHANGE, type Outcome, type Stop } from "./events.ts";
+import type { Job } from "./fold.ts";
+import type { Excuse } from "./limit.ts";
+import { hasLanded, isInConflict, isQueued, newestTicket, type Task } from "./task.ts";
 
-export type Step =
-  /** Run the agent on the job's text, in a new clone. */
-  | "begin"
-  /** Run the agent again on the edits that the clone has kept. */
-  | "resume"
-  | "submit"
-  | "wait"
-  | "requeue"
-  /** Reopen the task, and run the agent on its refusal. */
-  | "repair"
-  /** Put the job back, because its task waits for something else. */
-  | "defer"
-  | "acknowledge"
-  | "give-up";
-
-export type Task = Pick<
-  TaskStatusDocument,
-  "state" | "needs" | "landed" | "onBranch" | "claimedBy" | "tickets"
->;
+/** A job that an `After:` line names. */
+export interface Parent {
+  readonly id: string;
+  readonly isInQueue: boolean;
+  /** The reason of its dead letter. */
+  readonly letter: string | null;
+  readonly task: Task | null;
+}
 
 export interface Facts {
-  /** Null if the job's key has no task. */
+  readonly id: string;
+  readonly job: Job;
+  /** The message's `attempts`. All hosts share it, and it includes the deaths of workers. */
+  readonly returns: number;
   readonly task: Task | null;
-  readonly note: Pick<JobRecord, "stage" | "ticket" | "repairs" | "retriedAt">;
-  readonly maxRepairs: number;
+  readonly parents: readonly Parent[];
+  /** For the job's last start. */
+  readonly excuse: Excuse | null;
+  readonly now: number;
+  /** The command that shows the job's task. */
+  readonly show: string;
+  /** `patienceMs` limits the wait for a program that fails on every job. */
+  readonly limits: { maxAttempts: number; maxRepairs: number; patienceMs: number };
 }
 
-export const newestTicket = (task: Task | null): number | null =>
-  task?.tickets.at(-1)?.ticket ?? null;
+/** What has to change before a job can go on: a job has to leave the queue, or a task has to move. */
+export type Wait = { readonly job: string } | { readonly key: string; readonly task: Task };
 
-export const hasLanded = ({ state, onBranch }: Task): boolean =>
-  (state === "landed" || state === "empty") && onBranch !== false;
+/** The steps that end a delivery. */
+export type Exit =
+  /** These give the message back. Only `retry` uses an attempt. */
+  | { do: "retry"; reason: string }
+  | { do: "pause"; reason: string; until: number | null }
+  | { do: "excuse"; reason: string; excuse: Excuse }
+  /** Without `wait`, only time can help. */
+  | { do: "defer"; reason: string; wait: Wait | null }
+  /** Look for work that the task lacks, and close the job. */
+  | { do: "acknowledge"; task: Task }
+  /** Withdraw the task, and make a dead letter. If the task has landed first, acknowledge instead. */
+  | { do: "give-up"; ending: Ending; publicReason?: string };
 
-export const isQueued = ({ state }: Task): boolean =>
-  ["queued", "checking", "passed"].includes(state);
+export type Step =
+  | Exit
+  /** End the processes of an open start, measure its clone, and store `crashed`. */
+  | { do: "recover" }
+  /** Open a round on the job's text, in a new clone. */
+  | { do: "begin" }
+  | { do: "repair" | "requeue" | "wait"; inNewClone: boolean }
+  | { do: "start" }
+  | { do: "submit" }
+  /** Store `submitted`, because the agent has submitted before it failed. */
+  | { do: "yield" };
 
-/** The tickets outlive a record. A ticket that was only queued again has the commit of the one before. */
-export function repairsUsed({ task, note }: Facts): number {
-  const blamed = task?.tickets.filter(({ state, ticket }) =>
-    ["conflict", "failed", "refused"].includes(state) && ticket >= (note.retriedAt ?? 0)
-  );
-  return Math.max(note.repairs, new Set(blamed?.map(({ candidate }) => candidate)).size - 1);
+/** The death of a worker uses no attempt, and a conflict no repair. But a job has to end some time. */
+const MAX_DEATHS = 10;
+const MAX_CONFLICTS = 20;
+
+export const giveUp = (
+  kind: Ending["kind"],
+  reason: string,
+  command: string | null = null,
+): Extract<Exit, { do: "give-up" }> => ({ do: "give-up", ending: { kind, reason, command } });
+
+export const defer = (what: string, wait: Wait | null): Exit => ({
+  do: "defer",
+  reason: `it waits for ${what}`,
+  wait,
+});
+
+/** It begins the reason of a job that has failed only because the job `id` has. */
+export const comesAfter = (id: string): string => `this job comes after ${id}, `;
+
+/** 1 for the first attempt. */
+export const attemptOf = ({ job, returns }: Pick<Facts, "job" | "returns">): number =>
+  Math.max(0, returns - job.deaths) + 1;
+
+/** The tickets outlive a record, so they count too. One that was only queued again has the commit of the one before. */
+function mayRepair({ job, task, limits }: Facts, isConflict: boolean): boolean {
+  const tickets = task?.tickets.filter(({ ticket }) => ticket >= (job.retry?.ticket ?? 0)) ?? [];
+  const repaired = (...states: string[]): number =>
+    new Set(
+      tickets.filter(({ state }) => states.includes(state)).map(({ candidate }) => candidate)
+        .filter((candidate) => candidate !== tickets.at(-1)!.candidate),
+    ).size;
+  const used = Math.max(job.repairs, repaired("failed", "refused"));
+  // A retry must reach the agent, even if no repairs are allowed.
+  const allowed = Math.max(limits.maxRepairs, Number(job.retry !== null));
+  if (!isConflict) return used < allowed;
+  return allowed > 0 && used <= allowed && repaired("conflict") < MAX_CONFLICTS;
 }
 
-/** Whether this host's work on the job is newer than every ticket. */
-const isCurrent = ({ task, note }: Facts): boolean =>
-  note.stage !== "idle" && note.ticket === newestTicket(task);
+function afterFailure(failure: Extract<Outcome, { kind: "failed" }>, facts: Facts): Step {
+  const { reason, publicReason, how } = failure;
+  const { excuse, now, limits: { maxAttempts, patienceMs } } = facts;
+  const end = { ...giveUp(how === "final" ? "failed" : "exhausted", reason), publicReason };
+  if (how === "exit" && excuse !== null && maxAttempts > 1) {
+    const isOverdue = excuse.hasEverWorked && now - excuse.since >= patienceMs;
+    return isOverdue ? end : { do: "excuse", reason, excuse };
+  }
+  return how === "final" || attemptOf(facts) >= maxAttempts ? end : { do: "retry", reason };
+}
 
-/** The first row that applies decides. */
-const TABLE: readonly (readonly [(facts: Facts & { task: Task }) => boolean, Step])[] = [
-  [({ task }) => hasLanded(task) || task.needs === "approval", "acknowledge"],
-  [({ task }) => isQueued(task), "wait"],
+function answer(news: Outcome | Stop, facts: Facts): Step | null {
+  const { job, task } = facts;
+  const hasNewTicket = task !== null && job.round?.ticket !== newestTicket(task);
+  switch (news.kind) {
+    case "done":
+      return null;
+    case "blocked": {
+      const { ending } = giveUp("blocked", `${BLOCKED}: ${news.words}`);
+      return { do: "give-up", ending: { ...ending, words: news.words }, publicReason: BLOCKED };
+    }
+    case "limit":
+      return { do: "pause", reason: news.reason, until: news.resetsAt };
+    case "interrupted":
+      return { do: "pause", reason: "the run was stopped", until: null };
+    case "crashed":
+      return hasNewTicket ? { do: "yield" } : null;
+    case "failed":
+      return hasNewTicket ? { do: "yield" } : afterFailure(news, facts);
+    case "finding":
+      return mayRepair(facts, false)
+        ? { do: "start" }
+        : giveUp("failed", news.reason, news.command);
+    case "strays":
+    case "title":
+      if (!job.asked.includes(news.kind)) return { do: "start" };
+      return giveUp(news.kind === "strays" ? "strays" : "held", news.reason, news.command);
+    case "question":
+      return giveUp("held", news.reason, news.command);
+    case "unchanged":
+      // A repair that changes nothing leaves a refused task.
+      return giveUp(task === null ? "no-change" : "failed", NO_CHANGE);
+  }
+}
+
+function obstacleOf({ id, isInQueue, letter, task }: Parent, facts: Facts): Step | null {
+  const fail = (why: string): Step => giveUp("failed", comesAfter(id) + why);
+  if (id === facts.id) return fail("which is the job itself");
+  if (task === null && !isInQueue) {
+    if (letter === NO_CHANGE) return null;
+    if (letter === null) return fail("which has neither a task nor a waiting job");
+    const state = letter.startsWith(BLOCKED) ? "is blocked" : "has failed";
+    return fail(`which ${state}. A retry of ${id} brings this job back`);
+  }
+  if (task !== null && hasLanded(task)) return null;
+  if (task?.needs === "person") return fail("whose task needs a person");
+  if (task?.needs === null && !isQueued(task)) return fail("whose task can no longer land");
+  return defer(`${id} to land`, task === null || isInQueue ? { job: id } : { key: id, task });
+}
+
+function afterTask(task: Task, facts: Facts): Step {
+  const { job, show } = facts;
+  const { number, state, needs, claimedBy } = task;
+  const wait = { key: facts.id, task };
+  const isIdle = job.work === "none" || job.work === "submitted";
+  const inNewClone = job.clone === null || !job.isSound || !isIdle;
+  if (hasLanded(task) || needs === "approval") return { do: "acknowledge", task };
+  if (isQueued(task)) {
+    return { do: "wait", inNewClone: job.clone === null || job.work === "failed" };
+  }
+  if (claimedBy !== null) return defer(`${claimedBy} to repair task ${number}`, wait);
+  if (needs === "requeue" || needs === "branch") return { do: "requeue", inNewClone };
+  if (needs === "parent") return defer(`the task below task ${number} to land`, wait);
   // A repair that has begun is finished, even if it was the last one allowed.
-  [(facts) => isCurrent(facts) && facts.task.state === "reopened", "repair"],
-  [({ task }) => task.claimedBy !== null, "defer"],
-  [({ task }) => task.needs === "requeue" || task.needs === "branch", "requeue"],
-  [({ task }) => task.needs === "parent", "defer"],
-  [(facts) => facts.task.needs === "repair" && isCurrent(facts), "repair"],
-  [(facts) => facts.task.needs === "repair" && repairsUsed(facts) < facts.maxRepairs, "repair"],
-];
+  const hasBegun = job.round?.ticket === newestTicket(task);
+  if (needs === "repair" && (hasBegun || mayRepair(facts, isInConflict(task)))) {
+    return { do: "repair", inNewClone };
+  }
+  if (task.onBranch === false) return giveUp("undone", `task ${number} was undone`, show);
+  return giveUp("failed", `task ${number} has not landed: ${task.reason ?? state}`, show);
+}
+
+function nextStep(facts: Facts): Step {
+  const { job, task, parents } = facts;
+  if (job.work === "running") return { do: "recover" };
+  const step = job.news && answer(job.news, facts);
+  if (step) return step;
+  if (job.work === "done") return { do: "submit" };
+  if (job.work === "open" && job.round?.ticket === newestTicket(task)) return { do: "start" };
+  if (task !== null) return afterTask(task, facts);
+  return parents.map((parent) => obstacleOf(parent, facts)).find(Boolean) ?? { do: "begin" };
+}
 
 export function decide(facts: Facts): Step {
-  const { task, note } = facts;
-  if (note.stage === "finished") return "submit";
-  if (note.stage === "unfinished" && isCurrent(facts)) return "resume";
-  if (task === null) return "begin";
-  return TABLE.find(([applies]) => applies({ ...facts, task }))?.[1] ?? "give-up";
+  const step = nextStep(facts);
+  const needsAgent = ["begin", "repair", "start"].includes(step.do);
+  return needsAgent && facts.returns >= facts.limits.maxAttempts + MAX_DEATHS
+    ? giveUp("failed", `given up after ${facts.returns} attempts: its worker died`)
+    : step;
 }
+
+/** A delivery gives its job up when it meets the same text for the third time. A new event alone is no progress. */
+export const progressOf = ({ job, task }: Facts, step: Step): string =>
+  JSON.stringify([step.do, job.runs, newestTicket(task), task?.state, task?.needs]);

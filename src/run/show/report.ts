@@ -1,64 +1,55 @@
-/** Builds a job's entry in the document of `run`. */
+/** Builds the jobs of the document of `run`. */
 import fs from "node:fs";
-import type { DeadLetter } from "../../queuefs/contract.ts";
-import { isFree } from "../clone/clones.ts";
+import { spell } from "../../advice/spell.ts";
+import { withoutSecrets } from "../../secrets/redactor.ts";
 import { lastWordsIn, logPathOf } from "../agent/logs.ts";
-import type { JobRecord } from "../worker/records.ts";
-import type { Fate, JobReport } from "./schema.ts";
+import { afterLines } from "../job/after-lines.ts";
+import { asTitle, titleLineOf } from "../job/job-text.ts";
+import { NEW_JOB } from "../rules/fold.ts";
+import { viewOf } from "../rules/view.ts";
+import type { Entry } from "./listing.ts";
+import type { JobReport, RunDocument } from "./schema.ts";
 
-export interface KnownJob {
-  readonly record: JobRecord;
-  /** The directory of the jobs for its origin and branch. */
-  readonly directory: string;
+/** The title of a job that no worker of this machine has read. */
+function titleOf({ id, data }: Entry, ids: ReadonlySet<string>): string | null {
+  const text = new TextDecoder().decode(data ?? undefined);
+  const skipped = afterLines(text)
+    .filter(({ form, words }) => form === "exact" || words.every((word) => ids.has(word)));
+  const line = titleLineOf(id, text, skipped.flatMap(({ lines }) => lines));
+  return line === null ? null : asTitle(withoutSecrets(line));
 }
 
-export const OUTCOME_WORDS: Readonly<Record<JobReport["outcome"], string>> = {
-  "landed": "landed",
-  "landed-earlier": "landed earlier",
-  "approval": "awaiting approval",
-  "incomplete": "incomplete",
-  "dead-letter": "failed",
-  "unfinished": "unfinished",
-  "removed": "removed",
-};
-
-/** The job's stage or outcome, for a person. */
-export const stateOf = ({ stage, blocked, outcome }: JobReport): string =>
-  stage ?? (blocked === null ? OUTCOME_WORDS[outcome] : "blocked");
-
-function stageOf(state: string | undefined, record: JobRecord | undefined): JobReport["stage"] {
-  if (state !== "processing") return "waiting";
-  if (!record?.lease) return "elsewhere";
-  if (record.clone === null || record.isSpoiled) return "preparing";
-  if (isFree(record.clone)) return "interrupted";
-  if (record.stage === "running" || record.stage === "unfinished") {
-    return record.briefing === "" ? "working" : "repairing";
-  }
-  return record.stage === "finished" || record.task !== null ? "landing" : "preparing";
-}
-
-/** @param state that of the job's message, if it is still in its queue */
-export function reportOf(
-  { id, queue, state }: { readonly id: string; readonly queue: string; readonly state?: string },
-  fate: Fate,
-  known: KnownJob | undefined,
-  letter: DeadLetter | undefined,
-): JobReport {
-  const record = known?.record;
-  const log = known && logPathOf(known.directory, known.record);
-  const isOpen = fate.outcome === "unfinished";
+function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobReport {
+  const { id, queue, place, record, letter, task } = entry;
+  const job = record?.job ?? NEW_JOB;
+  const view = viewOf(job, place, task, since);
+  const { state, outcome, stage, reason, landedAt = null, words = null } = view;
+  const number = task?.number ?? job.task;
+  const isOfTask = number !== null && (outcome === "approval" || outcome === "removed");
+  const log = record && logPathOf(record);
   return {
-    ...{ id, queue, ...fate },
-    title: record?.title ?? null,
-    task: fate.task ?? (isOpen ? record?.task : null) ?? null,
-    clone: record?.clone ?? record?.earlier ?? null,
+    ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
+    title: record?.title ?? (entry.data ? titleOf(entry, ids) : task?.title ?? null),
+    command: view.command ?? (isOfTask ? spell("show", { key: id }) : null),
+    clone: job.clone ?? job.earlier?.clone ?? null,
     failed: letter?.failedId ?? null,
-    stage: isOpen ? stageOf(state, record) : null,
     startedAt: record?.startedAt ?? null,
-    endedAt: isOpen ? null : record?.ending?.at ?? letter?.failedAt ?? null,
-    runs: record?.runs ?? 0,
-    newFiles: record?.newFiles ?? [],
+    endedAt: outcome === "unfinished" ? null : job.endedAt ?? letter?.failedAt ?? landedAt,
+    runs: job.runs,
+    newFiles: [...job.newFiles],
     lastWords: log === undefined ? null : lastWordsIn(log),
     log: log !== undefined && fs.existsSync(log) ? log : null,
   };
 }
+
+/** @param since a landing before this time counts as an earlier one */
+export function reportsOf(entries: readonly Entry[], since = 0): JobReport[] {
+  const ids = new Set(entries.map(({ id }) => id));
+  return entries.map((entry) => reportOf(entry, ids, since));
+}
+
+export const documentOf = (jobs: JobReport[]): RunDocument => ({
+  schema: "agentq.run/1",
+  ok: jobs.every(({ state }) => state === "landed"),
+  jobs,
+});

@@ -1,11 +1,13 @@
 /** The `--json` document of `run`. */
 import * as z from "zod/mini";
+import { STAGES, type State, STATE_WORDS } from "../rules/view.ts";
 
 export const jobReport = z.object({
   id: z.string(),
   queue: z.string(),
-  /** Its first line, once a worker of this host has read it. */
+  /** Its first line. */
   title: z.nullable(z.string()),
+  state: z.enum(Object.keys(STATE_WORDS) as [State, ...State[]]),
   outcome: z.enum([
     "landed",
     "landed-earlier",
@@ -26,9 +28,7 @@ export const jobReport = z.object({
   /** What the agent wrote to say that it cannot finish. */
   blocked: z.nullable(z.string()),
   /** How far an unfinished job has come. */
-  stage: z.nullable(
-    z.enum(["waiting", "preparing", "working", "repairing", "landing", "interrupted", "elsewhere"]),
-  ),
+  stage: z.nullable(z.enum(STAGES)),
   /** When a worker of this host first took the job, and when it ended. */
   startedAt: z.nullable(z.number()),
   endedAt: z.nullable(z.number()),
@@ -41,22 +41,11 @@ export const jobReport = z.object({
   log: z.nullable(z.string()),
 });
 
-/** What has become of a job. */
-export const fateSchema = z.pick(jobReport, {
-  outcome: true,
-  task: true,
-  landedAt: true,
-  reason: true,
-  command: true,
-  blocked: true,
-});
-
 export const runDocument = z.object({
   schema: z.literal("agentq.run/1"),
   ok: z.boolean(),
   jobs: z.array(jobReport),
 });
 
-export type Fate = z.infer<typeof fateSchema>;
 export type JobReport = z.infer<typeof jobReport>;
 export type RunDocument = z.infer<typeof runDocument>;

@@ -2,9 +2,15 @@
 import fs from "node:fs";
 import { basename, join } from "node:path";
 import { namesIn, readText } from "../../git/files.ts";
-import { begunFileOf, slotOfNote, type SlotWork, workOfNote } from "../../migrations/slots.ts";
-import { inClone, protectClone } from "../clone/clones.ts";
-import type { JobRecord } from "./records.ts";
+import {
+  begunFileOf,
+  eventsOfBegun,
+  slotOfNote,
+  type SlotWork,
+  workOfNote,
+} from "../../migrations/slots.ts";
+import { protectClone } from "../clone/clones.ts";
+import type { HeldRecord } from "./records.ts";
 import type { Source } from "../clone/source.ts";
 
 const slotsOf = ({ state, directory }: Source): string => join(state, "slots", basename(directory));
@@ -15,23 +21,22 @@ export function keptSlots(source: Source): (SlotWork & { readonly clone: string 
   return namesIn(slots).flatMap((file) => {
     const name = slotOfNote(file);
     if (name === null || !fs.existsSync(join(slots, name, ".git"))) return [];
-    const work = workOfNote(readText(join(slots, file)) ?? "");
+    const work = workOfNote(readText(join(slots, file)) ?? "", join(slots, name));
     return work === null ? [] : { ...work, clone: join(slots, name) };
   });
 }
 
-/** The fields with which the job's record begins. */
-export function progressInSlots(source: Source, id: string, digest: string): Partial<JobRecord> {
+/** The events with which the job's record begins. */
+export function eventsInSlots(source: Source, id: string, digest: string): unknown[] {
   const slot = keptSlots(source).find((one) => one.id === id && one.digest === digest);
-  if (slot !== undefined) return { ...slot.progress, clone: slot.clone };
-  return { hasBegun: readText(join(slotsOf(source), begunFileOf(id))) === digest };
+  if (slot !== undefined) return slot.events;
+  return readText(join(slotsOf(source), begunFileOf(id))) === digest ? eventsOfBegun() : [];
 }
 
 /** Call it once the record is stored. The clone stays where it is, because saved submissions name its path. */
-export function takeOverSlot(source: Source, { id, clone, token }: JobRecord): void {
+export function takeOverSlot(source: Source, { id, token, job: { clone } }: HeldRecord): void {
   fs.rmSync(join(slotsOf(source), begunFileOf(id)), { force: true });
   if (clone === null || !fs.existsSync(`${clone}.json`)) return;
-  const [branch = "main"] = inClone(clone, ({ config }) => config.subsections("branch"));
-  protectClone(source, clone, [branch], token);
+  protectClone(source, clone, token);
   fs.rmSync(`${clone}.json`);
 }

@@ -11,7 +11,7 @@ import {
 import type { Settings } from "../../landing/client/call/context.ts";
 import type { CommandHandlerOptions } from "../../queuefs/command-handler.ts";
 import type { WorkerOptions } from "../../queuefs/worker.ts";
-import type { CheckOptions } from "../job/job.ts";
+import type { Client } from "../../landing/client/commands/mod.ts";
 import type { RunDocument } from "../show/schema.ts";
 
 /**
@@ -24,12 +24,18 @@ export interface RunEvent extends Omit<ProgressEvent, "kind"> {
   readonly id?: string;
 }
 
+/** The options of `submit` that concern its checks. */
+export type CheckOptions = Pick<
+  NonNullable<Parameters<Client["submit"]>[0]>,
+  "verifyCmd" | "verifyTimeout" | "leaseTtl" | "poll" | "jobs" | "noTicketCommands"
+>;
+
 export interface RunOptions extends Settings {
   /** How often a job's refusal goes back to the agent. Defaults to 2. */
   readonly repairs?: number | undefined;
   /** Ends the run after this many starts of the agent, repairs included. */
   readonly maxRuns?: number | undefined;
-  readonly worker?: Omit<WorkerOptions, "create">;
+  readonly worker?: Omit<WorkerOptions, "create" | "mayTake">;
   /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. */
   readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env" | "redact">;
   readonly checks?: CheckOptions;

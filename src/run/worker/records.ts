@@ -1,5 +1,5 @@
 /**
- * One durable record for each job: how far it has come, where its clone is, and how it has ended.
+ * One durable record for each job: who it is, and a list of events that only grows.
  * A new enqueue of an id is another job, with a record of its own. Only the job's latest delivery may change it.
  */
 import fs from "node:fs";
@@ -7,12 +7,17 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { AgentqError, attempt } from "../../errors.ts";
 import { namesIn, readText } from "../../git/files.ts";
+import { withEvents } from "../../migrations/job-records.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import { replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
 import { hash, randomBytes } from "../../platform/hash.ts";
-import type { DeadLetter, Delivery, QueueBackend } from "../../queuefs/contract.ts";
+import type { Delivery, QueueBackend } from "../../queuefs/contract.ts";
 import { digestOf } from "../job/job-text.ts";
-import { fateSchema } from "../show/schema.ts";
+import { type Event, eventSchema, type NewEvent } from "../rules/events.ts";
+import { fold, type Job } from "../rules/fold.ts";
+import { isDeadLetter } from "../rules/view.ts";
+
+const targetSchema = z.object({ url: z.string(), namespace: z.string(), branch: z.string() });
 
 const recordSchema = z.object({
   /** The backend's identity. */
@@ -26,111 +31,102 @@ const recordSchema = z.object({
   /** The message's token, or else one that only this record knows. */
   token: z.string(),
   title: z.optional(z.string()),
+  /** The landing queue. Its URL has no password. */
+  target: z.optional(targetSchema),
   /** The lease of the delivery that is at work. It stays set if the worker dies. */
   lease: z.nullable(z.string()),
-  /** How many of the message's attempts have ended with the death of a worker. */
-  deaths: z.int(),
-  /** How many were given back, because the agent's program was at fault. */
-  refunds: z.int(),
-  manualRetries: z.int(),
   startedAt: z.number(),
-  /** How often the agent has started. */
-  runs: z.int(),
-  /** Its last start has failed. */
-  hasFailed: z.boolean(),
-  /** Why the last delivery has not ended the job. */
-  reason: z.nullable(z.string()),
-  newFiles: z.array(z.string()),
-  /**
-   * - `running`: the agent has started, and a crash may have left half of an edit.
-   * - `unfinished`: the agent has to go on, after a pause, a block, or a stop of `submit`.
-   * - `failed`: the agent has failed in a repair, which the next attempt begins again.
-   * - `finished`: the agent has succeeded, and its work is to be submitted.
-   */
-  stage: z.enum(["idle", "running", "unfinished", "failed", "finished"]),
-  /** The task's newest ticket when the agent started. */
-  ticket: z.nullable(z.int()),
-  /** HEAD when the agent started on the job's text. */
-  base: z.nullable(z.string()),
-  /** The tree from which the latest edits began. */
-  startTree: z.optional(z.string()),
-  repairs: z.int(),
-  /** The task's newest ticket when a person retried the job. Repairs count from there. */
-  retriedAt: z.nullable(z.int()),
-  /** What the agent has to know besides the job's text. */
-  briefing: z.string(),
-  /** Why the agent finds edits when it starts. */
-  remark: z.string(),
-  /** The agent has had a reminder about its work outside HEAD. */
-  wasReminded: z.boolean(),
-  /** A `commit-msg` hook has refused the job's title. */
-  isTitleRefused: z.optional(z.boolean()),
-  /** The agent has started while the key had no task. */
-  hasBegun: z.boolean(),
-  /** The number of its task, once that is known to be its own. */
-  task: z.nullable(z.int()),
-  clone: z.nullable(z.string()),
-  /** The clone has the edits of a failed attempt, so nothing may go on in it. */
-  isSpoiled: z.boolean(),
-  /** The clone of the last failed attempt before this one. It is kept until the job ends. */
-  earlier: z.nullable(z.string()),
-  /** Null while the job is in its queue. */
-  ending: z.nullable(z.object({
-    fate: fateSchema,
-    at: z.number(),
-    /** The agent has failed in every attempt, and a retry starts over. */
-    isExhausted: z.boolean(),
-    isReported: z.boolean(),
-    /** Its dead letter has been retried or pruned. */
-    isAnswered: z.optional(z.boolean()),
-  })),
+  events: z.array(eventSchema),
 });
-export type JobRecord = z.infer<typeof recordSchema>;
-export type JobName = Pick<JobRecord, "queue" | "id" | "name">;
+type Stored = z.infer<typeof recordSchema>;
 
-export interface HeldRecord {
-  readonly current: JobRecord;
-  /** True if a person has retried the job since the record's last delivery. */
-  readonly isRetry: boolean;
+export type Target = z.infer<typeof targetSchema>;
+export type JobName = Pick<Stored, "queue" | "id" | "name">;
+
+export interface JobRecord extends Readonly<Stored> {
+  readonly job: Job;
+  /** The directory of the jobs for its origin and branch. */
+  readonly directory: string;
+}
+
+export interface HeldRecord extends JobRecord {
   /** @throws `stale-delivery` if a later delivery has taken the record */
-  update(change: Partial<JobRecord>): void;
+  update(change: Partial<Pick<Stored, "title" | "lease">>, ...events: NewEvent[]): void;
 }
 
-export interface Records {
-  readonly backend: string;
-  /** The records of all backends, and null for each one that cannot be read. */
-  list(): (JobRecord | null)[];
-  read(job: JobName): JobRecord | null;
-  /** @param inherited gives the fields with which a new record begins */
-  hold(job: JobName, delivery: Delivery, inherited: () => Partial<JobRecord>): HeldRecord;
-  /** Changes or removes a record, unless it has changed since it was read. Returns false if it has. */
-  replace(old: JobRecord, now: JobRecord | null): boolean;
+interface Message {
+  readonly queue: string;
+  readonly id: string;
+  readonly token?: string | undefined;
+  readonly data: Uint8Array | null;
 }
 
-export const endingOf = (
-  fate: NonNullable<JobRecord["ending"]>["fate"],
-  isExhausted = false,
-): JobRecord["ending"] => ({ fate, at: Date.now(), isExhausted, isReported: false });
+/** Tells a message or dead letter from others with its id. */
+export const nameOf = ({ queue, id, token, data }: Message): JobName => ({
+  ...{ queue, id },
+  name: token ?? digestOf(data),
+});
 
-/** Tells the job's message or dead letter from others with its id. */
-export const isMessageOf =
-  (job: JobName) => (one: Pick<DeadLetter, "queue" | "id" | "token" | "data">): boolean =>
-    one.queue === job.queue && one.id === job.id && (one.token ?? digestOf(one.data)) === job.name;
+/** An id is unique only within its queue. */
+export const labelOf = ({ queue, id }: Omit<JobName, "name">): string => `${queue} ${id}`;
+
+export const keyOf = (job: JobName): string => `${labelOf(job)} ${job.name}`;
 
 /** Whether the job has become a dead letter, which is not known to be gone. */
-export const isUnanswered = ({ ending }: JobRecord): boolean =>
-  ending !== null && !ending.isAnswered &&
-  ["dead-letter", "incomplete"].includes(ending.fate.outcome);
+export const isUnanswered = ({ job: { ending, isAnswered } }: JobRecord): boolean =>
+  ending !== null && !isAnswered && isDeadLetter(ending);
 
-function read(path: string): JobRecord | null {
-  const text = readText(path);
-  return text === null ? null : attempt(() => recordSchema.parse(JSON.parse(text))) ?? null;
+const stamped = (events: readonly NewEvent[]): Event[] =>
+  events.map((event) => ({ at: Date.now(), ...event }));
+
+function pathOf(job: JobName & Pick<JobRecord, "backend" | "directory">): string {
+  const digest = hash("sha256", JSON.stringify([job.backend, job.queue, job.id, job.name]));
+  return join(job.directory, "records", `${digest}.json`);
 }
 
-/** @param jobs the directory of the jobs for one origin and branch */
-export const listRecords = (jobs: string): (JobRecord | null)[] =>
-  namesIn(join(jobs, "records")).filter((name) => name.endsWith(".json"))
-    .map((name) => read(join(jobs, "records", name)));
+function read(directory: string, path: string): JobRecord | null {
+  const stored = attempt(() => recordSchema.parse(withEvents(JSON.parse(readText(path) ?? ""))));
+  return stored ? { ...stored, directory, job: fold(stored.events) } : null;
+}
+
+function write(record: Omit<JobRecord, "job">): void {
+  const folder = join(record.directory, "records");
+  writingTo(folder, () => fs.mkdirSync(folder, { recursive: true, mode: 0o700 }));
+  replaceFileDurable(pathOf(record), JSON.stringify(recordSchema.parse(record)));
+}
+
+export const reread = (record: JobRecord): JobRecord | null =>
+  read(record.directory, pathOf(record));
+
+/** The records of all backends, and null for each one that cannot be read. */
+export const listRecords = (directory: string): (JobRecord | null)[] =>
+  namesIn(join(directory, "records")).filter((name) => name.endsWith(".json"))
+    .map((name) => read(directory, join(directory, "records", name)));
+
+/** The readable records in these directories, oldest first. */
+export const recordsIn = (directories: readonly string[]): JobRecord[] =>
+  directories.flatMap(listRecords).filter((record) => record !== null)
+    .sort((a, b) => a.startedAt - b.startedAt);
+
+/** This machine's records of some queues, whatever their origin and branch. */
+export function recordsOfQueues(
+  state: string,
+  backend: QueueBackend,
+  queues: readonly string[],
+): JobRecord[] {
+  const root = join(state, "jobs");
+  return recordsIn(namesIn(root).map((name) => join(root, name)))
+    .filter((record) => queues.includes(record.queue) && record.backend === backend.identity());
+}
+
+/** Adds events to a record, or removes it. Returns false if it has changed since it was read. */
+export function amend(old: JobRecord, events: readonly NewEvent[] | "remove"): boolean {
+  const now = reread(old);
+  if (now?.lease !== old.lease || now.events.length !== old.events.length) return false;
+  if (events === "remove") writingTo(pathOf(old), () => fs.rmSync(pathOf(old), { force: true }));
+  else write({ ...now, events: [...now.events, ...stamped(events)] });
+  return true;
+}
 
 /** The backend's label, with a path that holds in any directory. */
 const addressOf = ({ kind, label }: QueueBackend): string =>
@@ -138,72 +134,43 @@ const addressOf = ({ kind, label }: QueueBackend): string =>
     ? `${kind}:${absolutePath(label.slice(kind.length + 1))}`
     : label;
 
-export function openRecords(jobs: string, queues: QueueBackend): Records {
-  const directory = join(jobs, "records");
-  const backend = queues.identity();
-  const address = addressOf(queues);
+function find(job: Parameters<typeof pathOf>[0], delivery: Delivery): JobRecord | null {
+  const found = read(job.directory, pathOf(job));
+  const { ending, retry } = found?.job ?? {};
+  const isOver = ending && !isDeadLetter(ending) &&
+    (delivery.manualRetries ?? 0) <= (retry?.retries ?? 0);
+  if (delivery.token !== undefined || !isOver) return found;
+  // Without a token, nothing shows that this is the message whose job has ended.
+  write({ ...found!, name: found!.token });
+  return null;
+}
 
-  function pathOf({ backend, queue, id, name }: JobName & { backend: string }): string {
-    return join(directory, `${hash("sha256", JSON.stringify([backend, queue, id, name]))}.json`);
-  }
-
-  function write(record: JobRecord): void {
-    writingTo(directory, () => fs.mkdirSync(directory, { recursive: true, mode: 0o700 }));
-    replaceFileDurable(pathOf(record), JSON.stringify(record));
-  }
-
-  function find(job: JobName, { token, manualRetries = 0 }: Delivery): JobRecord | null {
-    const found = read(pathOf({ backend, ...job }));
-    const isOver = found?.ending && found.ending.fate.outcome !== "dead-letter" &&
-      manualRetries <= found.manualRetries;
-    if (token !== undefined || !isOver) return found;
-    // Without a token, nothing shows that this is the message whose job has ended.
-    write({ ...found, name: found.token });
-    return null;
-  }
-
-  return {
-    backend,
-    list: () => listRecords(jobs),
-    read: (job) => read(pathOf({ ...job, backend })),
-    hold(job, delivery, inherited) {
-      const { lease, attempts, manualRetries = 0 } = delivery;
-      const found = find(job, delivery) ?? {
-        ...{ backend, address, ...job, token: delivery.token ?? randomBytes(16).toString("hex") },
-        ...{ lease: null, deaths: 0, refunds: 0, manualRetries: 0, retriedAt: null },
-        ...{ stage: "idle" as const, ticket: null, base: null, repairs: 0, briefing: "" },
-        ...{ startedAt: Date.now(), runs: 0, reason: null, newFiles: [], remark: "" },
-        ...{ hasFailed: false, wasReminded: false, hasBegun: false, task: null },
-        ...{ clone: null, isSpoiled: false, earlier: null, ending: null },
-        ...inherited(),
-      };
-      const deaths = Math.min(found.deaths + Number(found.lease !== null), attempts);
-      const refunds = Math.min(found.refunds, attempts - deaths);
-      let current: JobRecord = { ...found, lease, deaths, refunds };
-      write(current);
-      return {
-        get current() {
-          return current;
-        },
-        // A message without a token may lack the count too.
-        isRetry: manualRetries > found.manualRetries ||
-          delivery.token === undefined && found.ending !== null,
-        update(change) {
-          const stored = read(pathOf(current));
-          if (stored !== null && stored.lease !== lease) {
-            throw new AgentqError("stale-delivery", `another worker has taken ${job.id}`);
-          }
-          write({ ...current, ...change });
-          current = { ...current, ...change };
-        },
-      };
-    },
-    replace(old, now) {
-      const path = pathOf(old);
-      if (JSON.stringify(read(path)) !== JSON.stringify(recordSchema.parse(old))) return false;
-      if (now === null) writingTo(path, () => fs.rmSync(path, { force: true }));
-      else write(now);
-      return true;
+/** @param inherited gives the events with which a new record begins */
+export function holdRecord(
+  place: { readonly directory: string; readonly backend: QueueBackend; readonly target: Target },
+  delivery: Delivery & { readonly queue: string },
+  inherited: () => unknown[],
+): HeldRecord {
+  const { directory, backend, target } = place;
+  const { lease, token = randomBytes(16).toString("hex") } = delivery;
+  const identity = { ...nameOf(delivery), backend: backend.identity(), directory };
+  const found = find(identity, delivery) ?? {
+    ...{ ...identity, token, address: addressOf(backend), lease: null, startedAt: Date.now() },
+    events: z.array(eventSchema).parse(inherited()),
+  };
+  const events = [...found.events, ...stamped(found.lease === null ? [] : [{ type: "died" }])];
+  const held: HeldRecord = {
+    ...{ ...found, target, lease, events, job: fold(events) },
+    update(change, ...more) {
+      if ((reread(held) ?? { lease }).lease !== lease) {
+        throw new AgentqError("stale-delivery", `another worker has taken ${held.id}`);
+      }
+      const added = stamped(more);
+      const now = { ...change, events: [...held.events, ...added] };
+      write({ ...held, ...now });
+      Object.assign(held, now, { job: fold(added, held.job) });
     },
   };
+  write(held);
+  return held;
 }

@@ -1,43 +1,58 @@
 /** What the jobs of one run share. */
 import type { ClientOptions } from "../../landing/client/call/options.ts";
-import type { QueueBackend } from "../../queuefs/contract.ts";
-import type { Blame } from "../rules/blame.ts";
+import type { DeadLetter, QueueBackend, UnackedMessage } from "../../queuefs/contract.ts";
+import type { Adapter } from "../agent/adapter.ts";
 import type { Cache } from "../clone/cache.ts";
-import type { Deferrals } from "./deferral.ts";
+import type { Source } from "../clone/source.ts";
+import type { Landing } from "../job/landing.ts";
+import type { Start } from "../rules/limit.ts";
 import type { RunOptions } from "./options.ts";
-import type { Records } from "./records.ts";
-import type { Source, UseClient } from "../clone/source.ts";
+import { type JobName, type JobRecord, recordsIn, type Target } from "./records.ts";
 import type { Starts } from "./starts.ts";
+import type { Waiting } from "./waiting.ts";
 
-export interface Run {
+export interface Queues {
   readonly backend: QueueBackend;
   readonly queues: readonly string[];
-  readonly argv: readonly string[];
+}
+
+export interface Run extends Queues {
+  readonly adapter: Adapter;
   readonly options: RunOptions;
   readonly beganAt: number;
   readonly source: Source;
+  readonly target: Target;
   readonly cache: Cache;
-  readonly records: Records;
-  readonly deferrals: Deferrals;
-  readonly blame: Blame;
+  readonly waiting: Waiting;
+  /** The starts from which rules/limit.ts recognizes a usage limit. */
+  readonly night: Start[];
   /** Takes no further job, and ends the run after those that it holds. `why` completes "the run ends, because". */
   drain(why: string): void;
   /** They select the landing queue. */
   readonly clientOptions: ClientOptions;
-  /** Calls a client without a work tree. It goes on working after the run is stopped. */
-  readonly use: UseClient;
+  /** It goes on working after the run is stopped. */
+  readonly landing: Landing;
   readonly starts: Starts;
   /** The jobs that were waiting at the start, or have been delivered since, by `labelOf`. */
-  readonly seen: Map<string, SeenJob>;
+  readonly seen: Map<string, JobName & { readonly token?: string | undefined }>;
 }
 
-export interface SeenJob {
-  readonly queue: string;
-  readonly id: string;
-  readonly token?: string | undefined;
-  /** Why it is unfinished. */
-  readonly reason?: string | null;
+export type Message = UnackedMessage & { readonly queue: string };
+
+export async function messagesOf({ backend, queues }: Queues): Promise<Message[]> {
+  const lists = [];
+  // A job whose priority is raised moves to an earlier queue, so those are read last.
+  for (const queue of queues.toReversed()) {
+    lists.unshift((await backend.messages(queue)).map((one) => ({ ...one, queue })));
+  }
+  return lists.flat();
 }
 
-/** An id is unique only within its queue. */
-export const labelOf = ({ queue, id }: Pick<SeenJob, "queue" | "id">): string => `${queue} ${id}`;
+export const lettersOf = async ({ backend, queues }: Queues): Promise<DeadLetter[]> =>
+  (await Promise.all(queues.map((queue) => backend.failed.list(queue)))).flat();
+
+export const recordsOf = (run: Queues & Pick<Run, "source">): JobRecord[] =>
+  recordsIn([run.source.directory])
+    .filter(({ backend, queue }) =>
+      backend === run.backend.identity() && run.queues.includes(queue)
+    );

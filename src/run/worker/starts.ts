@@ -2,9 +2,15 @@
 import { AgentqError } from "../../errors.ts";
 import { counted } from "../../platform/format.ts";
 
-export interface Starts {
+/** A delivery reserves a start before it prepares a clone for it. */
+export interface Reservation {
   /** @throws `interrupted`, which gives the message back, if no start is left */
-  grant(): void;
+  make(): void;
+  use(): void;
+}
+
+export interface Starts {
+  reservation(): Reservation;
   isSpent(): boolean;
 }
 
@@ -13,9 +19,17 @@ export function createStarts(drain: (why: string) => void, maxRuns = Infinity): 
   let used = 0;
   return {
     isSpent: () => used >= maxRuns,
-    grant() {
-      if (used >= maxRuns) throw new AgentqError("interrupted", why);
-      if (++used === maxRuns) drain(why);
+    reservation() {
+      let isMade = false;
+      return {
+        make() {
+          if (isMade) return;
+          if (used >= maxRuns) throw new AgentqError("interrupted", why);
+          if (++used === maxRuns) drain(why);
+          isMade = true;
+        },
+        use: () => void (isMade = false),
+      };
     },
   };
 }

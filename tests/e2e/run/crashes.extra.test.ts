@@ -172,15 +172,47 @@ for (const [index, records] of ["with", "without"].entries()) {
 const amidRepair = (gate: Gate) =>
   night(`case $round in
     job) ${EDIT}; touch broken ;;
-    repair) if once repair; then rm broken; ${gate.shell}; fi ;;
+    repair) if once repair; then rm broken; ${gate.shell}; fi; test -e broken && reuse ;;
   esac`);
 
-scenario("killed amid the last repair, which goes on with its edits", async () => {
+scenario("killed amid the last repair, which begins again with the patch", async () => {
   const gate = makeGate();
   const world = await amidRepair(gate);
   await killAt(gate, world, ["--repairs", "1"]);
   await world.run(0, "--repairs", "1");
   await assertLandedOnce(world, "job repair repair");
+});
+
+for (const where of ["here", "in another container"]) {
+  scenario(
+    `killed ${where} while the agent runs: its edits come back only as the patch`,
+    async () => {
+      const gate = makeGate();
+      const world = await night(
+        `if once first; then ${EDIT}; touch .git/index.lock; ${gate.shell}; fi
+      test ! -e work && reuse`,
+      );
+      await killAt(gate, world);
+      if (where !== "here") {
+        // Nothing shows whether the owner of such a lock is alive.
+        const clones = join(world.clones()[0], "../..");
+        const [lock] = fs.readdirSync(clones).filter((name) => name.endsWith(".lock"));
+        fs.rmSync(join(clones, lock), { recursive: true });
+        write(clones, `${lock}/owner-in-another-container`, "");
+      }
+      await world.run(0, "--max-attempts", "1");
+      await assertLandedOnce(world, "job job");
+    },
+  );
+}
+
+scenario("killed during the install, whose files do not land", async () => {
+  const gate = makeGate();
+  const run = `if mkdir $MARKS/first; then touch debris; ${gate.shell}; fi`;
+  const world = await night(EDIT, { settings: { setup: { run, inputs: ["list"] } } });
+  await killAt(gate, world);
+  await world.run();
+  assert.deepEqual(world.files(), ["agentq.json", "list", "work"]);
 });
 
 scenario("killed amid a repair, without records: the job takes its own claim over", async () => {

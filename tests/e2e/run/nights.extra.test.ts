@@ -10,6 +10,7 @@ import { seededRandom } from "../../crash/simulated-files.ts";
 import { git, tempDir } from "../../helpers/git.ts";
 import { size } from "../../helpers/size.ts";
 import { makeAgent, run, start } from "../harness/agent.ts";
+import { logLines } from "../harness/origin.ts";
 import { scenario, sleep } from "../harness/scenario.ts";
 import { night } from "./world.ts";
 
@@ -21,7 +22,6 @@ const HABITS = {
   commitsAndSubmits: "work; save; agentq submit --no-wait",
   pushes:
     "test $round = repair && rm -f broken || { work; touch broken; save; git push -q; true; }",
-  // A failure right before a usage limit looks like its beginning, so the agent may be told to go on.
   failsOnce: `case $prompt in *interrupted*) git tag -d v1; git reset -q --hard @{u} ;; esac
     if once $name; then touch junk; save; git tag v1; exit 1; fi; git tag v1 && work`,
   pauses: "test -e $name.1 || echo done > $name.1; once $name && exit 75; echo done > $name.2",
@@ -32,8 +32,10 @@ const HABITS = {
   hopeless: "test $round = repair || work; date +%N > broken",
   needsARetry: "test -e $MARKS/retried || exit 65; work",
   isCancelled: "work; agentq queue cancel night $id --running",
-  meetsALimit: `test -e $name.1 || echo done > $name.1
-    once $name && { touch $MARKS/limit; exit 1; }; echo done > $name.2`,
+  isSlow: `reuse; test -e $name.1 || echo done > $name.1
+    touch $MARKS/half-$host-$name; sleep 1; echo done > $name.2`,
+  meetsALimit: `reuse; test -e $name.1 || echo done > $name.1
+    touch $MARKS/half-$host-$name; once $name && { touch $MARKS/limit; exit 1; }; echo done > $name.2`,
   asks: `test -e $name.1 || echo done > $name.1
     case $text in *"Go on"*) echo done > $name.2 ;; *) echo Why > .agentq-blocked ;; esac`,
 };
@@ -42,6 +44,11 @@ const NEVER_LAND = ["leavesAWatcher", "stashesHalf", "hopeless", "isCancelled"];
 
 const AGENT = `PATH=$PATH:/usr/bin
 set -- \${text##*Name: }; name=$1
+host=$(echo $AGENTQ_STATE | tr / -)
+# Whatever has ended an earlier start on this host, its half of the job must be here.
+if test -e $MARKS/half-$host-$name -a ! -e $name.1 -a $round = job; then
+  grep -qs $name.1 .agentq-earlier.patch || echo $name >> $MARKS/lost
+fi
 rm $MARKS/limit 2>/dev/null && exit 1
 work() {
   case $prompt in *interrupted*) rm -f $name.1 $name.2 ;; esac
@@ -70,6 +77,7 @@ async function play(seed: number, story: string[]): Promise<void> {
   const jobs: Job[] = [];
   /** The ids that a run has named as not landed, or that a person has cancelled. */
   const known = new Set<string>();
+  const cancelled: Job[] = [];
   const habits = Object.keys(HABITS) as Habit[];
   const firstHabit = Math.floor(random() * habits.length);
   const hasLanded = ({ name }: Job): boolean => world.files().includes(`${name}.1`);
@@ -108,6 +116,8 @@ async function play(seed: number, story: string[]): Promise<void> {
     for (const file of files) assert.equal(world.show(file), "done", file);
     assert.deepEqual(landed.filter(({ habit }) => NEVER_LAND.includes(habit)), []);
     assert.deepEqual(jobsOf(await backend.failed.list("night")).filter(hasLanded), []);
+    assert.deepEqual(cancelled.filter(hasLanded), []);
+    assert.deepEqual(logLines(join(world.marks, "lost")), []);
     for (const { dir: repo, state } of hosts) {
       for (const { id, outcome } of (await runStatus(backend, "night", { repo, state })).jobs) {
         if (outcome === "landed") assert.ok(landed.some((job) => job.id === id), id);
@@ -135,9 +145,17 @@ async function play(seed: number, story: string[]): Promise<void> {
       if (free.length > 0) await enqueue(pick(free).id, "plain");
     },
     async cancel() {
-      const { id } = pick(jobs);
-      if (await backend.cancel("night", id, { running: true })) known.add(id);
-      story.push(`cancel ${id}`);
+      const { id } = pick(jobsOf(await backend.messages("night"))) ?? pick(jobs);
+      const waiting = jobsOf(await backend.messages("night")).filter((job) => job.id === id);
+      // Each host withdraws what it knows to have begun.
+      const answers = [];
+      for (const host of hosts) {
+        answers.push(await run(host, ["queue", "cancel", "night", id, "--running", "--json"]));
+      }
+      if (waiting.length > 0) known.add(id);
+      const isLate = answers.some(({ stdout }) => stdout.includes("job-landed"));
+      if (answers[0].status === 0 && !isLate) cancelled.push(...waiting);
+      story.push(`cancel ${id}: exit ${answers.map(({ status }) => status)}`);
     },
     async retry() {
       const waiting = await backend.messages("night");
@@ -164,6 +182,7 @@ async function play(seed: number, story: string[]): Promise<void> {
       });
       await Promise.all(pick([[0], [1], [0, 1]]).map((host) => work(host, ending())));
       await pick(Object.values(EVENTS))();
+      if (round === 1) await EVENTS.cancel();
       await judge();
     }
     await Promise.all([work(0), work(1)]);

@@ -42,7 +42,7 @@ scenario("a usage limit costs no job and no edits, and the night goes on", async
       # Only after a clean attempt at the first job does a second one show the limit.
       test -e $MARKS/limit1 && once enqueued && agentq queue enqueue night "Do b" --id b
       for n in 1 2 3 4; do once limit$n && { echo "Limit reached"; exit 1; }; done
-    fi; touch $id`);
+    fi; reuse; touch $id`);
   for (const id of ["first", "a"]) await world.enqueue(id);
   await world.run(0, "--max-attempts", "3", "--backoff", "0.2");
   assert.deepEqual(world.files(), ["a", "agentq.json", "b", "early", "first", "list"]);
@@ -103,7 +103,7 @@ for (const round of ["job", "repair"]) {
 
 scenario("jobs that fail last get a verdict, and keep their edits", async () => {
   const world = await night(`once $id && touch half-$id
-    test $id = good -o -e $MARKS/lifted || { echo "Limit reached"; exit 1; }`);
+    test $id = good -o -e $MARKS/lifted || { echo "Limit reached"; exit 1; }; reuse`);
   const ids = ["a", "b", "c", "d"];
   for (const id of ["good", ...ids]) await world.enqueue(id);
   const jobs = await world.run(1, "--backoff", "0.02");
@@ -130,7 +130,7 @@ scenario("jobs at a limit are shown at once", async () => {
   assert.match(table, new RegExp(`^[ab] +waiting .* Limit reached$[^]*^[ab]: ${why}$`, "m"));
   const { problems } = await runJson(world.ada, ["status"]);
   assert.deepEqual(problems.map(({ code }) => code), ["job-waiting"]);
-  assert.match(problems[0].message, new RegExp(`waits: ${why}`));
+  assert.match(problems[0].message, new RegExp(`\\(Do [ab]\\): waiting: ${why}`));
   gate.open();
   assert.equal((await worker.done).status, 0);
 });
@@ -182,6 +182,7 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   await gate.reached();
   const live = await runJson(ada, ["run", "night", "--status"]);
   assert.deepEqual(live.jobs.map((job) => job.stage), ["working", "waiting", "waiting", "waiting"]);
+  assert.deepEqual(live.jobs.map((job) => job.title), ["Do good", "Do bad", "Do late", "Do never"]);
   gate.open();
   const { status, stderr } = await worker.done;
   assert.deepEqual([status, world.runs()], [1, ["good job", "bad job", "late job"]]);
@@ -196,7 +197,7 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   assert.match(table, /^bad: exit status 65.*\nlate: .* only 3 times$/m);
   const backend = await openBackend(address);
   const settings = { repo: ada.dir, state: ada.state };
-  const [bad] = (await runStatus(backend, "night", { ...settings, id: "ba…" })).jobs;
+  const [bad] = (await runStatus(backend, "night", { ...settings, id: "ba" })).jobs;
   assert.deepEqual([bad.newFiles, bad.lastWords], [["new-bad"], "<b>words\x07 of bad …"]);
 
   const { problems } = await runJson(ada, ["status"]);
@@ -216,5 +217,7 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   assert.equal((await runJson(ada, ["show", "--key", "good"])).result.outcome, "landed");
   await runJson(ada, ["revert", "--key", "good"]);
   assert.deepEqual(world.files(), ["agentq.json", "list"]);
+  const [good] = (await runJson(ada, ["run", "night", "good", "--status"])).jobs;
+  assert.deepEqual([good.state, good.reason], ["removed", "task 0 is reverted"]);
   assert.match((await run(ada, ["revert", "0", "--key", "good"])).stderr, /either/);
 });

@@ -22,15 +22,17 @@ scenario(
       world.ada,
       world.args(["--concurrency", "2", "--repairs", "1"]),
     );
-    const { number, ticket } = await runJson(world.ada, ["status", "--key", "hopeless"]);
+    const { number } = await runJson(world.ada, ["status", "--key", "hopeless"]);
     assert.deepEqual([status, stdout.replace(/\/\S+\/(\w+)-\w+$/gm, "$1").split("\n")], [1, [
-      "idle failed: the agent changed nothing",
+      "idle no change: the agent changed nothing",
+      "  Its title is: Do idle",
       "  Its clone is idle",
       "  agentq queue failed retry night idle",
       `hopeless failed: task ${number} has not landed: verify command failed`,
+      "  Its title is: Do hopeless",
       "  Its clone is hopeless",
-      `  agentq show ${ticket}`,
-      "2 of 4 jobs landed, 2 failed",
+      "  agentq show --key hopeless",
+      "2 of 4 jobs landed, 1 with no change, 1 failed",
       "",
     ]], stderr);
     assert.equal(world.show("page"), "json");
@@ -42,6 +44,10 @@ scenario(
     assert.match(messages, /^Fix \(#12\) \(skip ci\)$/m);
     assert.doesNotMatch(messages, /Return JSON/);
     assert.equal((await world.follow("agentq queue failed retry night idle")).status, 0);
+    assert.match(
+      (await world.follow("agentq show --key hopeless")).stdout,
+      /verify command failed/,
+    );
   },
 );
 
@@ -55,7 +61,7 @@ scenario("a retried dead letter whose work has landed is not done again", async 
   const { status, stdout } = await run(world.ada, world.args([]));
   assert.match(
     stdout,
-    /^job-1 landed earlier: task 0, on .* UTC\n0 of 1 job landed, 1 landed earlier\n$/,
+    /^job-1 landed: before this run, on .* UTC\n.*: Do job-1\n1 of 1 job landed\n$/,
   );
   assert.deepEqual([status, world.runs().length, world.show("done")], [0, 1, "1"]);
 });

@@ -30,6 +30,7 @@ prompt=$(cat); text=\${prompt%%
 # agentq:*}; id=$AGENTQ_KEY; round=job
 case $text in *"could not be submitted"* | *"has not landed"*) round=repair ;; esac
 echo "$id $round" >> $MARKS/runs
+reuse() { test ! -e .agentq-earlier.patch || PATH=/usr/bin git apply .agentq-earlier.patch; }
 once() { mkdir "$MARKS/$1" 2>/dev/null; }
 ${script}\n`,
     { mode: 0o755 },

@@ -133,7 +133,8 @@ export const MESSAGE_SPECS: readonly CommandSpec[] = [
       "The message may be ready, delayed or waiting for a retry. A message that is being processed\n" +
       "is left alone, unless you pass --running. Its worker then stops the job within a third of\n" +
       "its --lease, and the job is not tried again. A newer message that waits with the same id is\n" +
-      "removed too, so cancel a job before you enqueue its replacement.",
+      "removed too, so cancel a job before you enqueue its replacement. The task of a job of\n" +
+      "`run` is withdrawn too, and the command exits 1 if it has landed already.",
     arguments: [NAME, argument("id", "the message's id")],
     flags: [...COMMON, {
       name: "running",

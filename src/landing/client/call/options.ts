@@ -129,4 +129,8 @@ function describeIssue(issue: z.core.$ZodRawIssue): string {
 }
 
 /** Lists the jobs that `agentq run` has had for a branch on this machine. */
-export type JobReader = (context: Context, branch: string) => Promise<JobRow[]>;
+export type JobReader = (
+  context: Context,
+  branch: string,
+  scope: "problems" | "all",
+) => Promise<JobRow[]>;

@@ -12,8 +12,9 @@ export const jobsDirectory = (state: string): string => join(state, "jobs");
 export async function runJobsOf(
   context: Context & Pick<Call<never>, "readJobs">,
   branch: string,
+  scope: "problems" | "all",
 ): Promise<JobRow[] | null> {
   const state = stateOrNull(context);
   if (state === null || !existsSync(jobsDirectory(state))) return null;
-  return await context.readJobs?.(context, branch) ?? null;
+  return await context.readJobs?.(context, branch, scope) ?? null;
 }

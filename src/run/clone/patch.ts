@@ -7,6 +7,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { readIndex } from "../../git/index/index-file.ts";
 import { expandTree } from "../../git/index/tree-leaves.ts";
+import { parseCommit } from "../../git/objects/commit.ts";
 import { openRepository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { headTree } from "../../git/worktree/status.ts";
@@ -15,18 +16,16 @@ import { collectChanges } from "../../landing/clone/working-copy/changes.ts";
 import { diffFiles } from "../../landing/clone/working-copy/diff.ts";
 import type { Content } from "../../landing/clone/working-copy/file-diff.ts";
 import { openWorkingCopy } from "../../landing/clone/working-copy/state.ts";
+import { logPathOf } from "../agent/logs.ts";
+import type { JobRecord } from "../worker/records.ts";
 import { inClone, PATCH_FILE } from "./clones.ts";
 
 /** A file whose change is larger is left out. */
 const MAX_FILE_BYTES = 1024 * 1024;
 
-/** Writes what `earlier` has changed since `tree`, committed or not, into `clone`. */
-export async function writeEarlierEdits(earlier: string, tree: Oid, clone: string): Promise<void> {
-  // The search for the repository would go on in the folders above.
-  if (!fs.existsSync(join(earlier, ".git"))) return;
-  // An exception in a .gitignore overrides the clone's own rule.
-  if (!inClone(clone, (opened) => ignoredPaths(opened, clone)(PATCH_FILE))) return;
-  const repository = openRepository(earlier);
+/** What the clone has changed since a tree or commit, committed or not. */
+async function patchOf(clone: string, from: Oid): Promise<Buffer> {
+  const repository = openRepository(clone);
   try {
     const { objects, gitDir } = repository;
     const unstored = new Map<Oid, Content>();
@@ -36,6 +35,8 @@ export async function writeEarlierEdits(earlier: string, tree: Oid, clone: strin
       cautious: true,
       onBlob: (blob) => unstored.set(blob.oid, blob),
     });
+    const { type, data } = objects.read(from);
+    const tree = type === "commit" ? parseCommit(data, from).tree : from;
     const before = expandTree(objects, tree).leaves;
     const parts: Uint8Array[] = [];
     await diffFiles(repository, { objects, before, after, unstored, patchesOnlyText: true }, {
@@ -43,9 +44,32 @@ export async function writeEarlierEdits(earlier: string, tree: Oid, clone: strin
         if (part.length <= MAX_FILE_BYTES) parts.push(part);
       },
     });
-    if (parts.length === 0) return;
-    fs.writeFileSync(join(clone, PATCH_FILE), Buffer.concat(parts), { flag: "wx" });
+    return Buffer.concat(parts);
   } finally {
     repository.close();
   }
+}
+
+/** Saves the patch of the job's latest edits, so that it outlives their clone. It never throws. */
+export async function savePatch(record: JobRecord): Promise<void> {
+  const { clone, editsFrom, earlier } = record.job;
+  const source = editsFrom === null ? earlier : { clone, tree: editsFrom };
+  // The search for the repository would go on in the folders above.
+  if (!source?.clone || !fs.existsSync(join(source.clone, ".git"))) return;
+  // The failed agent may have damaged its clone, and the job can do without.
+  await patchOf(source.clone, source.tree).then((patch) => {
+    if (patch.length > 0) fs.writeFileSync(logPathOf(record, "patch"), patch, { mode: 0o600 });
+  }).catch(() => {});
+}
+
+/** Puts that patch into the job's new clone. */
+export async function offerPatch(record: JobRecord): Promise<void> {
+  const { clone, earlier } = record.job;
+  if (earlier === null) return;
+  await savePatch(record);
+  const saved = logPathOf(record, "patch");
+  // An exception in a .gitignore overrides the clone's own rule.
+  const isIgnored = inClone(clone!, (opened) => ignoredPaths(opened, clone!)(PATCH_FILE));
+  if (!isIgnored || !fs.existsSync(saved)) return;
+  fs.copyFileSync(saved, join(clone!, PATCH_FILE), fs.constants.COPYFILE_EXCL);
 }

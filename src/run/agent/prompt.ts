@@ -7,8 +7,9 @@ import {
 import type { ResultDocument, TaskDocument } from "../../landing/client/commands/schemas.ts";
 import { isJson } from "../../queuefs/note.ts";
 import { BLOCKED_FILE } from "./blocked.ts";
-import { PATCH_FILE } from "../clone/clones.ts";
-import type { JobRecord } from "../worker/records.ts";
+import { MESSAGE_FILE, PATCH_FILE } from "../clone/clones.ts";
+import type { Outcome, Stop } from "../rules/events.ts";
+import type { Job } from "../rules/fold.ts";
 
 const RULES: readonly string[] = [
   "When you exit, all files in this directory are submitted for you, so delete scratch files. Unless this prompt asks for it, you need not commit or run agentq, even if the project's instructions say so. Do not push.",
@@ -21,24 +22,37 @@ const UNINFORMATIVE: readonly string[] = [REASONS.merge, REASONS.cancelled, REAS
 const EARLIER_EDITS =
   `An earlier attempt ended early. Its edits are not applied, but you can reuse them from the file ${PATCH_FILE} here, which does not land.`;
 
-export const INTERRUPTED = "An earlier run was interrupted. Its edits are in this directory.";
+const ADVICE: Partial<Record<Stop["kind"], string>> = {
+  strays:
+    "Only the files in this directory land. Bring what the job needs into it, and then remove each of those.",
+  title:
+    `Write a commit message that the hook accepts into the file ${MESSAGE_FILE} here. It becomes public.`,
+};
 
-export const afterBlock = (words: string): string =>
-  `An earlier run was blocked. Any edits that it made are in this directory. It wrote:\n${words}`;
+const afterPause = (pause: Outcome): string =>
+  pause.kind === "blocked"
+    ? `An earlier run was blocked. Any edits that it made are in this directory. It wrote:\n${pause.words}`
+    : "An earlier run was interrupted. Its edits are in this directory.";
+
+/** It has no error's hint, because those are for somebody who runs agentq. */
+const afterStop = ({ kind, reason, detail }: Stop): string =>
+  [`The change for this job could not be submitted: ${reason}`, detail, ADVICE[kind], "Repair it."]
+    .filter(Boolean).join("\n");
 
 /**
  * The agent may be a script that reads the job as data. So what we add to every prompt comes last, in lines that are
  * comments to a shell and easy to drop. JSON gets none.
  */
 export function promptOf(
-  { briefing, remark, hasPatch }: Pick<JobRecord, "briefing" | "remark"> & { hasPatch: boolean },
+  { round, stop, pause, hasPatch }: Pick<Job, "round" | "stop" | "pause"> & { hasPatch: boolean },
   text: string,
   notes = "",
 ): string {
+  const briefing = stop ? afterStop(stop) : round?.briefing ?? "";
   const job = briefing === "" ? text : `${briefing}\n\nThe job was:\n${text}`;
   if (isJson(job)) return job;
   const lines = [
-    ...remark === "" ? [] : remark.split("\n"),
+    ...pause ? afterPause(pause).split("\n") : [],
     ...hasPatch ? [EARLIER_EDITS] : [],
     ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
     ...RULES,
@@ -71,21 +85,3 @@ export function afterRefusal(
     "This directory has the change. Repair it.",
   ].join("\n");
 }
-
-/** Why `submit` has stopped. It has no error's hint, because those are for somebody who runs agentq. */
-export interface Stop {
-  readonly message: string;
-  readonly detail?: string | undefined;
-}
-
-export const afterStop = ({ message, detail }: Stop): string =>
-  [`The change for this job could not be submitted: ${message}`, detail, "Repair it."]
-    .filter(Boolean).join("\n");
-
-export const afterStrayWork = (places: readonly string[]): string =>
-  afterStop({
-    message: `only the files in this directory land, but there is also work in ${
-      places.join(", ")
-    }`,
-    detail: "Bring what the job needs into this directory. Then remove each of those.",
-  });

@@ -1,0 +1,46 @@
+/** The landing queue of a job, for the calls that need no clone of the job. */
+import { attempt, isAgentqError } from "../../errors.ts";
+import type { Origin } from "../../git/types.ts";
+import { createContext, repositoryOpener } from "../../landing/client/call/context.ts";
+import type { ClientOptions } from "../../landing/client/call/options.ts";
+import { createClient } from "../../landing/client/commands/mod.ts";
+import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
+import { SILENT, sourceOf, type UseClient } from "../clone/source.ts";
+import type { Target } from "../worker/records.ts";
+
+export interface Landing {
+  readonly use: UseClient;
+  withOrigin<T>(use: (origin: Origin) => Promise<T>): Promise<T>;
+}
+
+export const taskOrNull = ({ use }: Landing, key: string): Promise<TaskStatusDocument | null> =>
+  use((client) => client.task({ key })).catch((error) =>
+    isAgentqError(error, "task-unknown") ? null : Promise.reject(error)
+  );
+
+/** Opens `target` with the caller's login. Whatever it does not name comes from the caller's settings. */
+export async function withLanding<T>(
+  settings: ClientOptions,
+  { url, ...queue }: Partial<Target>,
+  work: (landing: Landing) => Promise<T>,
+): Promise<T> {
+  const { signal = new AbortController().signal } = settings;
+  const opener = repositoryOpener(settings.repo);
+  // The caller's remote may have a password, which no record stores.
+  const callers = attempt(() => sourceOf(createContext(settings, opener, signal, SILENT)).url);
+  const options = {
+    ...settings,
+    ...queue,
+    ...url !== undefined && url !== callers && { remote: url },
+  };
+  const context = createContext(options, opener, signal, SILENT);
+  try {
+    return await work({
+      use: (call) => call(createClient(options, opener)),
+      withOrigin: async (use) => use(await context.origin()),
+    });
+  } finally {
+    context.close();
+    opener.close();
+  }
+}

@@ -1,0 +1,60 @@
+/** The jobs that a job's `After:` lines name. */
+import { isAgentqError } from "../../errors.ts";
+import { systemClock } from "../../platform/clock.ts";
+import { comesAfter, type Parent } from "../rules/decide.ts";
+import { lettersOf, messagesOf, type Queues } from "../worker/run.ts";
+import { type Dependencies, dependenciesOf } from "./after-lines.ts";
+import { type Landing, taskOrNull } from "./landing.ts";
+
+const MAX_ID = 200;
+/** A script may enqueue a job this long before those that it comes after. */
+const ENQUEUE_LAG_MS = 2000;
+
+/** Another job is known if it is queued, is a dead letter or has a task. */
+export async function readDependencies(
+  run: Queues,
+  landing: Landing,
+  { id, text, isNew }: { readonly id: string; readonly text: string; readonly isNew: boolean },
+  signal?: AbortSignal,
+): Promise<Dependencies> {
+  function read(): Promise<Dependencies> {
+    let ids: Set<string> | undefined;
+    return dependenciesOf(text, async (word) => {
+      ids ??= new Set([...await messagesOf(run), ...await lettersOf(run)].map((one) => one.id));
+      if (word === id) return false;
+      return ids.has(word) || await taskOrNull(landing, word.slice(0, MAX_ID)) !== null;
+    });
+  }
+
+  const first = await read();
+  if (first.warnings.length === 0 || !isNew) return first;
+  await systemClock.sleep(ENQUEUE_LAG_MS, signal);
+  return await read();
+}
+
+export async function readParents(
+  run: Queues,
+  landing: Landing,
+  ids: readonly string[],
+): Promise<Parent[]> {
+  if (ids.length === 0) return [];
+  // A job submits or fails before it leaves the queue, so in this order it is seen.
+  const queued = new Set((await messagesOf(run)).map(({ id }) => id));
+  const letters = ids.every((id) => queued.has(id)) ? [] : await lettersOf(run);
+  const parents: Parent[] = [];
+  for (const id of ids.map((one) => one.slice(0, MAX_ID))) {
+    const letter = letters.findLast((one) => one.id === id)?.reason ?? null;
+    parents.push({ id, isInQueue: queued.has(id), letter, task: await taskOrNull(landing, id) });
+  }
+  return parents;
+}
+
+/** Returns to their queues the dead letters that have died only because the job `id` had. */
+export async function retryFollowers(run: Queues, id: string): Promise<void> {
+  for (const { queue, failedId, reason } of await lettersOf(run)) {
+    if (!reason.startsWith(comesAfter(id))) continue;
+    await run.backend.failed.retry(queue, [failedId]).catch((error) => {
+      if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
+    });
+  }
+}

@@ -1,0 +1,95 @@
+/** The steps that open a round of work in a clone, and those that wait for the landing queue. */
+import { isAgentqError } from "../../errors.ts";
+import { headTree } from "../../git/worktree/status.ts";
+import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
+import type { TaskDocument } from "../../landing/client/commands/schemas.ts";
+import { CHANGES_REQUESTED } from "../../landing/queue/chain/decision-text.ts";
+import { afterRefusal } from "../agent/prompt.ts";
+import { inClone } from "../clone/clones.ts";
+import type { Round } from "../rules/events.ts";
+import { isInConflict, newestTicket } from "../rules/task.ts";
+import type { CheckOptions } from "../worker/options.ts";
+import type { Delivery } from "./delivery.ts";
+import { REASONS } from "./withdrawal.ts";
+
+function landerOptions({ run }: Delivery): Omit<CheckOptions, "verifyCmd" | "verifyTimeout"> {
+  const { verifyCmd: _command, verifyTimeout: _timeout, ...lander } = run.options.checks ?? {};
+  return lander;
+}
+
+async function open(
+  { record, place, run: { target } }: Delivery,
+  cause: Round["cause"],
+  task: TaskStatusDocument | null,
+  briefing = "",
+): Promise<void> {
+  const { tip, tree } = inClone(record.job.clone!, (clone) => ({
+    tip: task ? clone.refs.get(`refs/remotes/origin/${target.branch}`) ?? null : clone.head().oid,
+    tree: headTree(clone),
+  }));
+  const round = { cause, ticket: newestTicket(task), tip, tree, briefing };
+  await place.note({ type: "opened", round });
+}
+
+export async function begin(delivery: Delivery): Promise<void> {
+  delivery.reservation.make();
+  await delivery.place.renewClone();
+  await open(delivery, "job", null);
+}
+
+/** Returns null if another clone has been quicker. This one could then never reopen the task, but a new one can. */
+async function reopen({ place }: Delivery, task: TaskStatusDocument): Promise<TaskDocument | null> {
+  const revive = task.ended?.reason === REASONS.dead;
+  const reopened = await place.use((client) => client.reopen(task.number, { revive }))
+    .catch((error) => isAgentqError(error, "task-taken") ? null : Promise.reject(error));
+  if (reopened?.outcome === "reopened") return reopened;
+  await place.note({ type: "dropped" });
+  return null;
+}
+
+export async function repair(
+  delivery: Delivery,
+  task: TaskStatusDocument,
+  inNewClone: boolean,
+): Promise<void> {
+  const { place, reservation } = delivery;
+  reservation.make();
+  if (inNewClone) await place.renewClone();
+  const { result } = await place.use((client) => client.show(task.ticket));
+  const reopened = await reopen(delivery, task);
+  if (reopened === null) return;
+  const request = task.ended?.reason?.startsWith(CHANGES_REQUESTED) ? task.ended.reason : null;
+  const cause = isInConflict(task) ? "conflict" : "refusal";
+  await open(delivery, cause, task, afterRefusal(reopened, result, request));
+}
+
+export async function wait(
+  delivery: Delivery,
+  task: TaskStatusDocument,
+  inNewClone: boolean,
+): Promise<void> {
+  const { place, record: { id: key }, tell } = delivery;
+  tell("step", `task ${task.number} is queued`);
+  if (inNewClone) await place.renewClone();
+  const { unchecked } = await place.use((client) =>
+    client.wait({ ...landerOptions(delivery), key })
+  );
+  if (unchecked) tell("warn", "its task has landed, and no check ran on it");
+}
+
+/** Returns false if the task has to wait for a repair of the branch. */
+export async function requeue(
+  delivery: Delivery,
+  task: TaskStatusDocument,
+  inNewClone: boolean,
+): Promise<boolean> {
+  const { place, readTask } = delivery;
+  if (inNewClone) await place.renewClone();
+  await place.use((client) => client.land({ ...landerOptions(delivery), max: 1 }));
+  const now = await readTask();
+  if (newestTicket(now) !== newestTicket(task) || now?.needs !== task.needs) return true;
+  if (task.needs === "branch") return false;
+  // `land` leaves a task that has to be rebased.
+  if (await reopen(delivery, task)) await open(delivery, "rebase", task);
+  return true;
+}

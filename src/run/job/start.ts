@@ -1,0 +1,66 @@
+/** The step that starts the agent, and the one that ends a start whose worker has died. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { isAgentqError } from "../../errors.ts";
+import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
+import { startAgent } from "../agent/agent.ts";
+import { provideDependencies } from "../agent/dependencies.ts";
+import { promptOf } from "../agent/prompt.ts";
+import { PATCH_FILE } from "../clone/clones.ts";
+import { endOfStart, removeGitLocks, workIn } from "../clone/edits.ts";
+import type { Workplace } from "../clone/workplace.ts";
+import { attemptOf, type Facts } from "../rules/decide.ts";
+import { noteStart } from "../worker/limits.ts";
+import type { JobRecord } from "../worker/records.ts";
+import { RENEWAL_MS } from "./claims.ts";
+import type { Delivery } from "./delivery.ts";
+
+/** The agent's processes have ended, because the delivery has entered the clone. */
+export async function recover(place: Workplace, { job }: JobRecord): Promise<void> {
+  removeGitLocks(job.clone!);
+  await place.note(endOfStart(job, { outcome: { kind: "crashed" } }));
+}
+
+export async function start(
+  delivery: Delivery,
+  task: TaskStatusDocument | null,
+  facts: Facts,
+): Promise<void> {
+  const { run, record, place, message, context, reservation, tell } = delivery;
+  const { job } = facts;
+  const clone = job.clone!;
+  const patch = join(clone, PATCH_FILE);
+  const hasPatch = job.earlier !== null && fs.existsSync(patch);
+  reservation.make();
+  const activity = task === null
+    ? "is working"
+    : `is repairing task ${task.number} (${task.reason})`;
+  tell("step", `the agent ${job.isNewRound ? activity : "goes on"}`);
+  // If this cannot take the finding out either, the next submit stops again.
+  if (job.news?.kind === "finding" && job.news.needsScrub) {
+    await place.use((client) => client.scrub()).catch(() => {});
+  }
+  const timer = task === null ? undefined : setInterval(() => delivery.renewClaim(), RENEWAL_MS);
+  try {
+    const notes = await provideDependencies(run, record, delivery.signal);
+    const before = workIn(clone);
+    await place.note({ type: "started", digest: before?.digest ?? null });
+    reservation.use();
+    const began = Date.now();
+    const prompt = promptOf({ ...job, hasPatch }, message.text(), notes);
+    const asked = { ...context, attempt: attemptOf(facts) };
+    const report = await startAgent(run, record, message, prompt, asked).catch(async (error) => {
+      if (isAgentqError(error, "command-not-started", "current-directory-gone")) {
+        await place.note(endOfStart(record.job, { outcome: { kind: "interrupted" } }, before));
+      }
+      throw error;
+    });
+    removeGitLocks(clone);
+    const isDone = report.outcome.kind === "done";
+    if (hasPatch && isDone) fs.rmSync(patch, { force: true, recursive: true });
+    await place.note(endOfStart(record.job, report, before));
+    noteStart(run.night, record, began);
+  } finally {
+    clearInterval(timer);
+  }
+}

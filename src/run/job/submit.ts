@@ -1,0 +1,112 @@
+/** The step that submits the agent's work. It ends with the event `submitted` or `stopped`. */
+import { spell } from "../../advice/spell.ts";
+import { type AgentqError, type ErrorCode, isAgentqError } from "../../errors.ts";
+import {
+  splitReport,
+  type TaskStatusDocument,
+} from "../../landing/client/commands/presentation.ts";
+import { flagsFor, inClone } from "../clone/clones.ts";
+import { onAllowedBranch } from "../clone/own-branch.ts";
+import { workOutsideHead } from "../clone/stray-work.ts";
+import { NO_CHANGE, type Stop } from "../rules/events.ts";
+import { newestTicket } from "../rules/task.ts";
+import { isFault } from "../worker/faults.ts";
+import type { Delivery } from "./delivery.ts";
+import { withTrailer } from "./ownership.ts";
+
+type Task = TaskStatusDocument | null;
+type Objection = Omit<Stop, "command">;
+
+/** The stops of `submit` that an edit can answer. Every other question is left to a person. */
+const FOR_THE_AGENT: readonly ErrorCode[] = [
+  "secret-found",
+  "conflict-markers",
+  "conflict-unresolved",
+  "resolution-refused",
+  "hook-failed",
+  "operation-in-progress",
+  "work-tree-dirty",
+  "needs-sync",
+];
+
+/** The stops of `submit` after which the key's task decides. */
+const OF_THE_TASK: readonly ErrorCode[] = [
+  "nothing-to-commit",
+  "task-taken",
+  "task-cancelled",
+  "key-conflict",
+];
+
+const UNCHANGED: Objection = { kind: "unchanged", reason: NO_CHANGE };
+
+/** Whether `scrub` answers the stop and changes no file. It would restore deleted ones, which the job may have meant. */
+function isScrubbable({ code, details }: AgentqError): boolean {
+  if (code !== "secret-found" || details?.command === undefined) return false;
+  return (details.findings as { deleted?: number }[]).every(({ deleted }) => !deleted);
+}
+
+/** Null if the task decides. */
+function objectionOf(error: AgentqError, before: number | null, task: Task): Objection | null {
+  const reason = error.message;
+  if (FOR_THE_AGENT.includes(error.code)) {
+    const { hook, output } = error.details ?? {};
+    const detail = [output, error.code === "work-tree-dirty" && error.hint].filter(Boolean).join(
+      "\n",
+    );
+    const kind = hook === "commit-msg" && task === null ? "title" : "finding";
+    return { kind, reason, detail, needsScrub: isScrubbable(error) };
+  }
+  const isUnchanged = newestTicket(task) === before && task?.state !== "cancelled";
+  if (isAgentqError(error, "nothing-to-commit", "task-cancelled") && isUnchanged) return UNCHANGED;
+  return task !== null && OF_THE_TASK.includes(error.code) ? null : { kind: "question", reason };
+}
+
+function messageOf({ record }: Delivery, task: Task, isEdited: boolean): string | undefined {
+  const { round, isTitleRefused, message } = record.job;
+  // A repair inherits its message. In the task's own clone, the same title marks one.
+  if (task !== null) return newestTicket(task) === round?.ticket ? undefined : task.title;
+  // With nothing to commit, no hook would see the message, and it would still name the landing.
+  if (!isEdited && (isTitleRefused || message !== null)) return undefined;
+  return withTrailer(message ?? record.title!, record.token);
+}
+
+/** Returns the task as it is afterwards. */
+export async function submit(delivery: Delivery, task: Task): Promise<Task> {
+  const { run: { options: { checks } }, record: { id: key, job }, place, readTask } = delivery;
+  const [clone, before] = [job.clone!, job.round?.ticket ?? null];
+  const head = inClone(clone, (opened) => opened.head().oid);
+  const isSubmitted = newestTicket(task) !== before;
+  const isEdited = await place.hasEdits();
+  const message = messageOf(delivery, task, isEdited);
+
+  async function end(objection: Objection | null, now: Task): Promise<Task> {
+    const flags = { message: message?.split("\n", 1)[0], key, verifyCmd: checks?.verifyCmd };
+    const stop = objection && { ...objection, command: spell("submit", flags, flagsFor(clone)) };
+    const ticket = newestTicket(task);
+    await place.note(stop ? { type: "stopped", stop, ticket } : { type: "submitted" });
+    return now;
+  }
+
+  if (isSubmitted && !isEdited && task?.tickets.some(({ candidate }) => candidate === head)) {
+    return await end(null, task);
+  }
+  const strays = isSubmitted ? [] : inClone(clone, (opened) => workOutsideHead(opened, task));
+  if (strays.length > 0) {
+    const reason = `nothing was submitted, because the agent left work in ${strays.join(", ")}`;
+    return await end({ kind: "strays", reason }, task);
+  }
+  if (task === null && !isEdited && head === job.round?.tip) return await end(UNCHANGED, task);
+  await delivery.assertHeld();
+  const call = () =>
+    place.use((client) => client.submit({ ...checks, key, message, noWait: true }));
+  const result = await onAllowedBranch(clone, key, call).catch((error) =>
+    isAgentqError(error) && (FOR_THE_AGENT.includes(error.code) || !isFault(error))
+      ? error
+      : Promise.reject(error)
+  );
+  const now = await readTask();
+  if (isAgentqError(result)) return await end(objectionOf(result, before, now), now);
+  if (result.ticket !== null && newestTicket(now) !== before) return await end(null, now);
+  const detail = splitReport(result).body;
+  return await end({ kind: "finding", reason: result.reason, detail }, now);
+}

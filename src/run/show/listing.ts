@@ -1,0 +1,94 @@
+/** The one listing of jobs behind all displays. It joins the backend, this machine's records, and the origin's tasks. */
+import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
+import type { DeadLetter } from "../../queuefs/contract.ts";
+import { withoutSecrets } from "../../secrets/redactor.ts";
+import { isFree } from "../clone/clones.ts";
+import { type Landing, taskOrNull } from "../job/landing.ts";
+import { isOwnTask } from "../job/ownership.ts";
+import type { Place } from "../rules/view.ts";
+import { type JobName, type JobRecord, keyOf, nameOf } from "../worker/records.ts";
+import { lettersOf, messagesOf, type Queues } from "../worker/run.ts";
+
+export interface Entry extends JobName {
+  readonly token?: string | undefined;
+  readonly place: Place;
+  /** The job's text, while the backend has it. */
+  readonly data?: Uint8Array | null;
+  readonly letter?: DeadLetter;
+  readonly record?: JobRecord | undefined;
+  /** The job's own task. Undefined if the origin was not read. */
+  task?: TaskStatusDocument | null;
+}
+
+/** The clocks of the machines that record a task may differ. */
+const SKEW_MS = 3600_000;
+
+export function placeInProcessing(record: JobRecord | undefined): Place {
+  if (!record?.lease) return "elsewhere";
+  return record.job.clone !== null && isFree(record.job.clone) ? "abandoned" : "here";
+}
+
+export const entryOf = (record: JobRecord, place: Place): Entry => {
+  const { queue, id, name, token } = record;
+  return { queue, id, name, token, place, record };
+};
+
+/** The jobs that have ended come first, and then those that are still in their queues. */
+export async function listJobs(queues: Queues, records: readonly JobRecord[]): Promise<Entry[]> {
+  // A job that fails meanwhile is then seen twice, and never missed.
+  const [messages, letters] = [await messagesOf(queues), await lettersOf(queues)];
+  const unlisted = new Map(records.map((record) => [keyOf(record), record]));
+  function join(one: (typeof messages | typeof letters)[number]): Omit<Entry, "place"> {
+    const name = nameOf(one);
+    const record = unlisted.get(keyOf(name));
+    unlisted.delete(keyOf(name));
+    return { ...name, token: one.token ?? record?.token, data: one.data, record };
+  }
+
+  const open = messages.map((message): Entry => {
+    const job = join(message);
+    return {
+      ...job,
+      place: message.state === "pending" ? "pending" : placeInProcessing(job.record),
+    };
+  });
+  // Without a token, a record belongs to the newest dead letter with its text.
+  const failed = letters.toReversed().map((letter): Entry => {
+    const { reason, manualRetries: retries = 0, failedAt } = letter;
+    return {
+      ...join(letter),
+      letter,
+      place: { reason: withoutSecrets(reason), retries, failedAt },
+    };
+  }).reverse();
+  const gone = [...unlisted.values()].map((record) => entryOf(record, "gone"));
+  const endOf = ({ record, letter }: Entry): number => record?.job.endedAt ?? letter?.failedAt ?? 0;
+  return [...[...gone, ...failed].sort((a, b) => endOf(a) - endOf(b)), ...open];
+}
+
+/** Whether nothing but the origin knows what has become of the job. */
+export const hasVanished = ({ place, record }: Entry): boolean =>
+  place === "gone" && !record?.job.ending;
+
+/** Gives the entries their tasks, from one listing of those that have changed since `since`. */
+export async function addTasks(
+  landing: Landing,
+  entries: readonly Entry[],
+  since: number,
+): Promise<void> {
+  if (entries.length === 0) return;
+  const period = `${Math.ceil((Math.max(0, Date.now() - since) + SKEW_MS) / 1000)}s`;
+  const all = await landing.use((client) => client.tasks({ since: period }));
+  const byNumber = new Map(all.map((task) => [task.number, task]));
+  const byKey = new Map(all.toReversed().map((task) => [task.key, task]));
+  for (const entry of entries) {
+    const { id, token, record } = entry;
+    const task = byNumber.get(record?.job.task ?? -1) ?? byKey.get(id) ??
+      (hasVanished(entry) ? await taskOrNull(landing, id) : null);
+    if (task?.key !== id) continue;
+    // Without a record or a token, only the worker that has acknowledged the job could tell.
+    const job = record?.job ?? { task: null, hasBegun: task.updatedAt >= since };
+    const isOwn = token === undefined ? job.hasBegun : await isOwnTask(landing, task, token, job);
+    entry.task = isOwn ? task : null;
+  }
+}

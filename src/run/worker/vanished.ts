@@ -1,0 +1,57 @@
+/** Closes the records of jobs that have ended on another host, or were cancelled while no worker held them. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { REASONS } from "../../landing/queue/chain/reasons.ts";
+import { quietly } from "../../platform/quietly.ts";
+import { failureReason } from "../../queuefs/worker/reason.ts";
+import { endProcesses } from "../agent/processes.ts";
+import { inClone, isFree } from "../clone/clones.ts";
+import { endOfStart } from "../clone/edits.ts";
+import { hasBeenAt } from "../clone/stray-work.ts";
+import { forgetSubmissions } from "../clone/workplace.ts";
+import { taskOrNull } from "../job/landing.ts";
+import { isOwnTask } from "../job/ownership.ts";
+import { withdraw } from "../job/withdrawal.ts";
+import type { NewEvent } from "../rules/events.ts";
+import { landsByItself, type Task } from "../rules/task.ts";
+import { endingOf, type Letter } from "../rules/view.ts";
+import { listJobs } from "../show/listing.ts";
+import { amend, isUnanswered, type JobRecord } from "./records.ts";
+import { recordsOf, type Run } from "./run.ts";
+
+/** Returns the job's own task. A ticket that somebody else has made or approved since is theirs to decide. */
+async function abandon({ landing, source }: Run, record: JobRecord): Promise<Task | null> {
+  const { id, token, job, job: { clone } } = record;
+  if (clone !== null) await endProcesses(clone).then(() => forgetSubmissions(source.state, clone));
+  const task = await taskOrNull(landing, id);
+  if (task === null || !await isOwnTask(landing, task, token, job)) return null;
+  const isLeftOver = clone !== null && fs.existsSync(join(clone, ".git")) && landsByItself(task) &&
+    !task.tickets.some(({ reason }) => reason === REASONS.approval) &&
+    inClone(clone, (opened) => hasBeenAt(opened, [task.tickets.at(-1)!.candidate]));
+  return isLeftOver ? await withdraw(landing, source.state, record, "cancelled") : task;
+}
+
+async function close(run: Run, record: JobRecord, place: Letter | "gone"): Promise<void> {
+  const { job } = record;
+  const task = await abandon(run, record);
+  const events: NewEvent[] = [];
+  if (job.work === "running") events.push(endOfStart(job, { outcome: { kind: "crashed" } }));
+  if (task !== null) events.push({ type: "adopted", task: task.number });
+  amend(record, [...events, { type: "closed", ending: endingOf(job, place, task, run.beganAt) }]);
+}
+
+export async function closeVanished(run: Run): Promise<void> {
+  const isOpen = ({ job: { ending, clone } }: JobRecord): boolean =>
+    !ending && (!clone || isFree(clone));
+  const records = recordsOf(run).filter((record) => isOpen(record) || isUnanswered(record));
+  if (records.length === 0) return;
+  for (const { record, place } of await listJobs(run, records)) {
+    if (record === undefined || place !== "gone" && typeof place === "string") continue;
+    if (record.job.ending === null) {
+      await close(run, record, place).catch((error) => {
+        const text = `it has left its queue, but may still land: ${failureReason(error)}`;
+        run.options.onProgress?.({ kind: "warn", id: record.id, text });
+      });
+    } else if (place === "gone") quietly(() => amend(record, [{ type: "answered" }]));
+  }
+}

@@ -1,0 +1,86 @@
+/**
+ * Jobs that wait for another job or for a task. A queue can neither skip a message nor shorten its delay. So such a job
+ * goes back for a moment only, and the worker takes nothing while every message that is due is known to wait.
+ */
+import { systemClock } from "../../platform/clock.ts";
+import { Deferral } from "../../queuefs/worker/reason.ts";
+import type { Landing } from "../job/landing.ts";
+import type { Wait } from "../rules/decide.ts";
+import { isQueued, newestTicket, type Task } from "../rules/task.ts";
+import { type JobName, keyOf, labelOf, nameOf } from "./records.ts";
+import { messagesOf, type Queues } from "./run.ts";
+
+const FIRST_DELAY_MS = 1000;
+const MAX_DELAY_MS = 30_000;
+
+export interface Waiting {
+  /** Returns the error that puts the job back. */
+  defer(job: JobName, reason: string, wait: Wait | null): Deferral;
+  isDeferred(job: JobName): boolean;
+  /** Call it when a job goes on. */
+  forget(job: JobName): void;
+  /** `stuck` means that only waiting jobs remain, and that nothing can release them. */
+  look(): Promise<"take" | "wait" | "stuck">;
+}
+
+const delayAfter = (count: number): number => Math.min(FIRST_DELAY_MS * 2 ** count, MAX_DELAY_MS);
+
+/** The task moves without another job or a person. */
+const isMoving = (task: Task): boolean => isQueued(task) || task.claimedBy !== null;
+
+const hasMoved = (before: Task, now: Task | undefined): boolean =>
+  now === undefined || newestTicket(now) !== newestTicket(before) || now.needs !== before.needs ||
+  isMoving(before) && !isMoving(now);
+
+export function createWaiting(queues: Queues, landing: Landing): Waiting {
+  const deferred = new Map<string, { readonly count: number; readonly wait: Wait | null }>();
+  /** One listing of the open tasks serves all jobs. While nothing happens, it is read ever more rarely. */
+  let listing: { at: number; count: number; tasks: Map<string | null, Task> } | undefined;
+
+  async function openTasks(isUrgent: boolean): Promise<Map<string | null, Task>> {
+    const at = systemClock.monotonic();
+    if (!listing || isUrgent || at - listing.at >= delayAfter(listing.count)) {
+      // The job itself deals with an origin that cannot be read.
+      const all = await landing.use((client) => client.tasks({ open: true })).catch(() => []);
+      const tasks = new Map(all.toReversed().map((task) => [task.key, task]));
+      listing = { at, count: (listing?.count ?? -1) + 1, tasks };
+    }
+    return listing.tasks;
+  }
+
+  async function look(isUrgent: boolean): ReturnType<Waiting["look"]> {
+    if (deferred.size === 0) return "take";
+    const messages = await messagesOf(queues);
+    const ids = new Set(messages.map(({ id }) => id));
+    const busy = new Set(messages.filter(({ state }) => state === "processing").map(labelOf));
+    let tasks: Map<string | null, Task> | undefined;
+    let isStuck = busy.size === 0 && messages.length > 0;
+    for (const message of messages.filter((one) => !busy.has(labelOf(one)))) {
+      const wait = deferred.get(keyOf(nameOf(message)))?.wait;
+      let stillWaits = Boolean(wait && "job" in wait && ids.has(wait.job));
+      if (wait && "key" in wait) {
+        const task = (tasks ??= await openTasks(isUrgent)).get(wait.key);
+        stillWaits = !hasMoved(wait.task, task);
+        if (task && isMoving(task)) isStuck = false;
+      }
+      if (stillWaits) continue;
+      if ((message.dueAt ?? 0) <= Date.now()) return "take";
+      isStuck = false;
+    }
+    // Only a new listing can end a run.
+    if (isStuck && tasks && !isUrgent && listing!.count > 0) return await look(true);
+    return isStuck ? "stuck" : "wait";
+  }
+
+  return {
+    defer(job, reason, wait) {
+      const count = deferred.get(keyOf(job))?.count ?? 0;
+      deferred.set(keyOf(job), { count: count + 1, wait });
+      listing = undefined;
+      return new Deferral(reason, delayAfter(count));
+    },
+    isDeferred: (job) => deferred.has(keyOf(job)),
+    forget: (job) => void deferred.delete(keyOf(job)),
+    look: () => look(false),
+  };
+}
