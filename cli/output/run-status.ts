@@ -1,4 +1,5 @@
 /** `run --status`: a table of the jobs, or all that is known about one. */
+import { formatUsd } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
 import { STATE_WORDS } from "../../src/run/rules/view.ts";
@@ -7,7 +8,17 @@ import { escapeLine } from "./escape.ts";
 import { describeCounts, namerOf } from "./run.ts";
 import { fittedTable, shortAge } from "./table.ts";
 
-const HEADING = ["JOB", "STATE", "AGE", "STARTS", "TASK", "NEW FILES", "TITLE", "LAST WORDS"];
+const HEADING = [
+  "JOB",
+  "STATE",
+  "AGE",
+  "STARTS",
+  "TASK",
+  "NEW FILES",
+  "COST",
+  "TITLE",
+  "LAST WORDS",
+];
 
 /** The time since the job ended, or else since it began. */
 const ageOf = ({ startedAt, endedAt }: JobReport, now: number): string =>
@@ -21,6 +32,7 @@ export function describeJobs(jobs: readonly JobReport[], now: number, columns: n
     STATE_WORDS[job.state],
     ageOf(job, now),
     ...[job.runs, job.task ?? "-", job.newFiles.length].map(String),
+    job.costUsd === null ? "-" : formatUsd(job.costUsd),
     job.title ?? "",
     (job.blocked ?? job.lastWords?.split("\n").at(-1) ?? "").replace(/\s+/g, " "),
   ]);
@@ -49,6 +61,9 @@ export function describeOneJob(job: JobReport, now: number): string {
     "Ended": since(endedAt),
     "Starts": String(runs),
     "Task": task === null ? null : String(task),
+    "Cost": job.costUsd === null ? null : formatUsd(job.costUsd),
+    "Denied": job.deniedTools.map(escapeLine).join("\n"),
+    "Now": job.activity,
     "New files": newFiles.map(escapeLine).join("\n"),
     "Last words": job.lastWords,
     "Clone": job.clone,

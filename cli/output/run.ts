@@ -1,13 +1,10 @@
 /** The summary of `run`. */
-import { counted } from "../../src/platform/format.ts";
+import { counted, formatDate, formatUsd } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
 import { STATE_WORDS } from "../../src/run/rules/view.ts";
 import { shortReason } from "../commands/queue/common.ts";
 import { escapeLine } from "./escape.ts";
-
-export const formatDate = (time: number): string =>
-  `${new Date(time).toISOString().slice(0, 16).replace("T", " at ")} UTC`;
 
 function describeJob(job: JobReport, name: string): string[] {
   const { state, outcome, title, landedAt, reason, command, clone } = job;
@@ -35,9 +32,10 @@ export function describeCounts(jobs: readonly JobReport[]): string {
     const words = state === "needs-person" && length > 1 ? "need a person" : STATE_WORDS[state];
     return `, ${length} ${state === "no-change" ? `with ${words}` : words}`;
   });
-  return `${jobs.length - others.length} of ${counted(jobs.length, "job")} landed${
-    counts.join("")
-  }`;
+  const costs = jobs.flatMap(({ costUsd }) => costUsd ?? []);
+  const cost = costs.length > 0 ? `, for ${formatUsd(costs.reduce((a, b) => a + b))}` : "";
+  const landed = `${jobs.length - others.length} of ${counted(jobs.length, "job")} landed`;
+  return landed + counts.join("") + cost;
 }
 
 export function describeRun(jobs: readonly JobReport[]): string {

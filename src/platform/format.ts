@@ -29,3 +29,9 @@ export function abridged(
   const more = items.length > limit ? ` and ${items.length - limit} more` : "";
   return items.slice(0, limit).join(separator) + more;
 }
+
+export const formatUsd = (usd: number): string => `$${usd.toFixed(2)}`;
+
+/** A time to the minute, such as `2026-03-01 at 14:05 UTC`. */
+export const formatDate = (time: number): string =>
+  `${new Date(time).toISOString().slice(0, 16).replace("T", " at ")} UTC`;

@@ -118,7 +118,7 @@ async function prepare(
     options: { ...options, agent: how },
     waiting: createWaiting(queues, landing),
     night: nightBefore(recordsOf({ ...queues, source })),
-    starts: createStarts(drain, options.maxRuns),
+    starts: createStarts(drain, options),
     seen: new Map(seen.map((job) => [labelOf(job), job])),
   };
 }
@@ -145,6 +145,7 @@ async function work(run: Run, signal: AbortSignal, draining: AbortSignal): Promi
     // The rules count the attempts, because a job whose last worker died may have landed.
     maxAttempts: Number.MAX_SAFE_INTEGER,
     async mayTake() {
+      if (Date.now() < run.starts.resumesAt) return false;
       const answer = await run.waiting.look();
       if (answer === "stuck" && given.untilEmpty) stop();
       return answer === "take";

@@ -12,7 +12,7 @@ import { seededRandom } from "../crash/simulated-files.ts";
 import { size } from "../helpers/size.ts";
 import { ended, event, factsOf, open, stop, task as taskWith } from "./stories.ts";
 
-const OUTCOMES = ["done", "blocked", "limit", "interrupted", "failed", "crashed"];
+const OUTCOMES = ["done", "blocked", "limit", "login", "interrupted", "failed", "crashed"];
 const STOPS = ["finding", "strays", "title", "question", "unchanged"];
 const EVENTS = [
   ...["dropped", "discarded", "submitted", "died", "reported", "answered"].map((type) =>

@@ -71,6 +71,8 @@ const STEPS = {
   "too many deaths": [[], null, { returns: 15 }, "failed"],
   "too many deaths, but landed": [[], task(null, "landed"), { returns: 15 }, "acknowledge"],
   "a limit": [[...begun, ...ran("limit")], null, {}, "pause"],
+  "a bad login": [[...begun, ...ran("login")], null, { returns: 4 }, "halt"],
+  "after a bad login": [[...begun, ...ran("login"), fault], null, {}, "start"],
   "after a limit": [[...begun, ...ran("limit"), out], null, {}, "start"],
   "after a stop with edits": [[...begun, ...ran("interrupted"), fault], null, {}, "start"],
   "after a stop without": [[...begun, ...ran("interrupted", false), fault], null, {}, "begin"],

@@ -43,6 +43,8 @@ export async function start(
   const timer = task === null ? undefined : setInterval(() => delivery.renewClaim(), RENEWAL_MS);
   try {
     const notes = await provideDependencies(run, record, delivery.signal);
+    // Another job may have reached the cap during the install.
+    reservation.make();
     const before = workIn(clone);
     await place.note({ type: "started", digest: before?.digest ?? null });
     reservation.use();
@@ -55,6 +57,7 @@ export async function start(
       }
       throw error;
     });
+    run.starts.spend(report.costUsd ?? 0);
     removeGitLocks(clone);
     const isDone = report.outcome.kind === "done";
     if (hasPatch && isDone) fs.rmSync(patch, { force: true, recursive: true });

@@ -37,6 +37,8 @@ export type Exit =
   /** These give the message back. Only `retry` uses an attempt. */
   | { do: "retry"; reason: string }
   | { do: "pause"; reason: string; until: number | null }
+  /** End the run, because no start can succeed. */
+  | { do: "halt"; reason: string }
   | { do: "excuse"; reason: string; excuse: Excuse }
   /** Without `wait`, only time can help. */
   | { do: "defer"; reason: string; wait: Wait | null }
@@ -118,6 +120,8 @@ function answer(news: Outcome | Stop, facts: Facts): Step | null {
     }
     case "limit":
       return { do: "pause", reason: news.reason, until: news.resetsAt };
+    case "login":
+      return { do: "halt", reason: news.reason };
     case "interrupted":
       return { do: "pause", reason: "the run was stopped", until: null };
     case "crashed":

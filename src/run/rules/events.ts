@@ -11,6 +11,8 @@ const outcome = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("blocked"), words: text }),
   /** Exit status 75, or a limit that the program has reported. */
   z.object({ kind: z.literal("limit"), reason: text, resetsAt: z.nullable(z.number()) }),
+  /** The program has reported that its login is missing or rejected. */
+  z.object({ kind: z.literal("login"), reason: text }),
   /** The run was stopped. */
   z.object({ kind: z.literal("interrupted") }),
   z.object({
@@ -28,6 +30,11 @@ const outcome = z.discriminatedUnion("kind", [
 /** What an adapter knows about a start. */
 const report = z.object({
   outcome,
+  /** The agent's last reply. */
+  summary: z.optional(text),
+  costUsd: z.optional(z.number()),
+  /** Each call of a tool that the program has refused, such as `Bash: git push`. */
+  deniedTools: z.optional(z.array(text)),
   /** The commit message that the agent has written for a rejected title. */
   message: z.optional(text),
 });

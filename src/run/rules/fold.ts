@@ -28,6 +28,9 @@ export interface Job {
   readonly digest: string | null;
   readonly lastEnd: Extract<Event, { type: "ended" }> | null;
   readonly newFiles: readonly string[];
+  /** The total of the starts that have reported one. */
+  readonly costUsd: number | null;
+  readonly deniedTools: readonly string[];
   readonly runs: number;
   readonly repairs: number;
   readonly deaths: number;
@@ -48,11 +51,12 @@ export const NEW_JOB: Job = {
   ...{ editsFrom: null, earlier: null, stop: null, pause: null, asked: [], isTitleRefused: false },
   ...{ message: null, digest: null, lastEnd: null, newFiles: [], runs: 0, repairs: 0, deaths: 0 },
   ...{ tip: null, task: null, hasBegun: false, retry: null, waitsFor: null },
+  ...{ costUsd: null, deniedTools: [] },
   ...{ ending: null, endedAt: null, isReported: false, isAnswered: false },
 };
 
 const WORK_AFTER: Readonly<Record<Outcome["kind"], Job["work"]>> = {
-  ...{ done: "done", blocked: "open", limit: "open", interrupted: "open" },
+  ...{ done: "done", blocked: "open", limit: "open", login: "open", interrupted: "open" },
   ...{ failed: "failed", crashed: "failed" },
 };
 
@@ -91,18 +95,21 @@ function afterStart(job: Job, digest: string | null): Partial<Job> {
 }
 
 function afterEnd(job: Job, end: Extract<Event, { type: "ended" }>): Partial<Job> {
-  const { report: { outcome, message = job.message }, changed, newFiles } = end;
+  const { report, changed, newFiles } = end;
+  const { outcome, message = job.message, costUsd } = report;
   const editsFrom = job.editsFrom ?? (changed ? job.round?.tree ?? null : null);
   const hasNothingToKeep = editsFrom === null && job.round?.cause === "job" && !job.pause &&
     !job.stop;
   // Such a job may go on much later, and then it begins at the new tip.
-  const work = outcome.kind === "interrupted" && hasNothingToKeep
+  const work = (outcome.kind === "interrupted" || outcome.kind === "login") && hasNothingToKeep
     ? "none"
     : WORK_AFTER[outcome.kind];
   // After a pause, the agent still has to hear its own question.
   const pause = outcome.kind !== "blocked" && job.pause?.kind === "blocked" ? job.pause : outcome;
   return {
     ...{ work, editsFrom, message, newFiles, lastEnd: end, isSound: work !== "failed" },
+    costUsd: costUsd === undefined ? job.costUsd : costUsd + (job.costUsd ?? 0),
+    deniedTools: [...new Set([...job.deniedTools, ...report.deniedTools ?? []])],
     news: work === "done" ? null : outcome,
     ...work === "open" ? { pause } : { pause: null, stop: null },
   };
@@ -149,8 +156,8 @@ function changeOf(job: Job, event: Event): Partial<Job> {
     case "adopted":
       return { task: event.task };
     case "released": {
-      const kind = job.news?.kind;
-      const isAnswered = event.isAnswer || kind === "limit" || kind === "interrupted";
+      const isPause = ["limit", "login", "interrupted"].includes(job.news?.kind ?? "");
+      const isAnswered = event.isAnswer || isPause;
       return { ...REOPENED, news: isAnswered ? null : job.news, waitsFor: event.reason };
     }
     case "died": {

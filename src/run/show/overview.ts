@@ -73,7 +73,7 @@ export async function jobRows(
       state: STATE_WORDS[report.state],
       hasFailed: typeof place === "object" && report.state !== "landed",
       isHeldUp: place === "pending" && report.reason !== null &&
-        (last === "failed" || last === "limit"),
+        ["failed", "limit", "login"].includes(last ?? ""),
       startedAt: record!.startedAt,
       command: commandOf(record!, context),
     };

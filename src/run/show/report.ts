@@ -27,6 +27,8 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
   const number = task?.number ?? job.task;
   const isOfTask = number !== null && (outcome === "approval" || outcome === "removed");
   const log = record && logPathOf(record);
+  const output = log === undefined ? null : lastWordsIn(log);
+  const isRunning = place === "here" && job.work === "running";
   return {
     ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
     title: record?.title ?? (entry.data ? titleOf(entry, ids) : task?.title ?? null),
@@ -37,7 +39,10 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
     endedAt: outcome === "unfinished" ? null : job.endedAt ?? letter?.failedAt ?? landedAt,
     runs: job.runs,
     newFiles: [...job.newFiles],
-    lastWords: log === undefined ? null : lastWordsIn(log),
+    costUsd: job.costUsd,
+    deniedTools: [...job.deniedTools],
+    activity: isRunning ? output?.split("\n").at(-1) ?? null : null,
+    lastWords: isRunning ? output : job.lastEnd?.report.summary ?? output,
     log: log !== undefined && fs.existsSync(log) ? log : null,
   };
 }

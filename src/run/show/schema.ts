@@ -36,7 +36,13 @@ export const jobReport = z.object({
   runs: z.int(),
   /** The first 100 files that the agent has created. */
   newFiles: z.array(z.string()),
-  /** The end of the agent's output. */
+  /** The total that the agent's program has reported, in US dollars. */
+  costUsd: z.nullable(z.number()),
+  /** The calls of tools that the program has refused. */
+  deniedTools: z.array(z.string()),
+  /** What a running agent is doing: the last line of its log. */
+  activity: z.nullable(z.string()),
+  /** The agent's last reply, or the end of a plain command's output. */
   lastWords: z.nullable(z.string()),
   log: z.nullable(z.string()),
 });

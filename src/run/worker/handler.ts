@@ -1,5 +1,6 @@
 /** The worker's handler: it turns the step that has ended a delivery into the ending of its message. */
-import { isAgentqError } from "../../errors.ts";
+import { AgentqError, isAgentqError } from "../../errors.ts";
+import { formatDate } from "../../platform/format.ts";
 import { quietly } from "../../platform/quietly.ts";
 import type { Job as Message } from "../../queuefs/contract.ts";
 import { Deferral, failureReason, isPermanent, PauseRequest } from "../../queuefs/worker/reason.ts";
@@ -30,8 +31,16 @@ async function perform(delivery: Delivery, exit: Exit): Promise<Error | null> {
       return await giveUp(delivery, exit);
     case "retry":
       return new Error(exit.reason);
-    case "pause":
-      return new PauseRequest(exit.reason);
+    case "pause": {
+      if (exit.until === null || exit.until <= Date.now()) return new PauseRequest(exit.reason);
+      run.starts.resumesAt = Math.max(run.starts.resumesAt, exit.until);
+      const reason = `it waits for its limit to reset on ${formatDate(exit.until)}: ${exit.reason}`;
+      delivery.tell("end", reason);
+      return new AgentqError("interrupted", reason);
+    }
+    case "halt":
+      run.starts.close(`the agent cannot log in: ${exit.reason}`);
+      return new AgentqError("interrupted", `the agent cannot log in: ${exit.reason}`);
     case "excuse":
       return await deferExcused(run, exit);
     case "defer":

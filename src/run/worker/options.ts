@@ -35,6 +35,8 @@ export interface RunOptions extends Settings {
   readonly repairs?: number | undefined;
   /** Ends the run after this many starts of the agent, repairs included. */
   readonly maxRuns?: number | undefined;
+  /** Starts no further agent once its program has reported this cost, in US dollars. */
+  readonly maxCost?: number | undefined;
   readonly worker?: Omit<WorkerOptions, "create" | "mayTake">;
   /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. */
   readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env" | "redact">;
@@ -55,6 +57,7 @@ const runOptions = z.strictObject({
   ...clientOptions.shape,
   repairs: z.optional(integer(0)),
   maxRuns: z.optional(integer(1)),
+  maxCost: z.optional(z.number().check(z.gt(0))),
   worker: z.optional(z.looseObject({ maxAttempts: z.optional(integer(1)), onEvent: callback() })),
   agent: part,
   checks: part,

@@ -1,6 +1,7 @@
-/** Counts the agent's starts for `--max-runs`. Each one counts, because even a failed one may have cost money. */
+/** Decides whether the agent may start again. Each start counts, because even a failed one may have cost money. */
 import { AgentqError } from "../../errors.ts";
-import { counted } from "../../platform/format.ts";
+import { counted, formatUsd } from "../../platform/format.ts";
+import type { RunOptions } from "./options.ts";
 
 /** A delivery reserves a start before it prepares a clone for it. */
 export interface Reservation {
@@ -11,21 +12,41 @@ export interface Reservation {
 
 export interface Starts {
   reservation(): Reservation;
+  spend(usd: number): void;
+  /** Allows no further start in this run. `why` completes "the run ends, because". */
+  close(why: string): void;
   isSpent(): boolean;
+  /** The worker takes no job before this time, at which the program's limit resets. */
+  resumesAt: number;
 }
 
-export function createStarts(drain: (why: string) => void, maxRuns = Infinity): Starts {
-  const why = `the agent may start only ${counted(maxRuns, "time")}`;
-  let used = 0;
+export function createStarts(
+  drain: (why: string) => void,
+  { maxRuns = Infinity, maxCost = Infinity }: RunOptions,
+): Starts {
+  const atCap = `the agent may start only ${counted(maxRuns, "time")}`;
+  let [used, spent] = [0, 0];
+  let closed: string | undefined;
+  function close(why: string): void {
+    drain(closed ??= why);
+  }
+
   return {
-    isSpent: () => used >= maxRuns,
+    close,
+    resumesAt: 0,
+    isSpent: () => closed !== undefined || used >= maxRuns,
+    spend(usd) {
+      spent += usd;
+      if (spent >= maxCost) close(`it has spent ${formatUsd(spent)} of ${formatUsd(maxCost)}`);
+    },
     reservation() {
       let isMade = false;
       return {
         make() {
+          if (closed !== undefined) throw new AgentqError("interrupted", closed);
           if (isMade) return;
-          if (used >= maxRuns) throw new AgentqError("interrupted", why);
-          if (++used === maxRuns) drain(why);
+          if (used >= maxRuns) throw new AgentqError("interrupted", atCap);
+          if (++used === maxRuns) drain(atCap);
           isMade = true;
         },
         use: () => void (isMade = false),
