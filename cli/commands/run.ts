@@ -1,4 +1,6 @@
 /** `agentq run QUEUE -- AGENT…` */
+import { Buffer } from "node:buffer";
+import { createReadStream } from "node:fs";
 import process from "node:process";
 import { AgentqError } from "../../src/errors.ts";
 import { shellWord } from "../../src/platform/process/shell-word.ts";
@@ -9,6 +11,7 @@ import {
   type RunOptions,
   runStatus,
 } from "../../src/run/mod.ts";
+import { inputChunks } from "../args/input.ts";
 import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
 import { escapeLine } from "../output/escape.ts";
@@ -20,12 +23,13 @@ import { milliseconds, queuesOf, shortReason, warn, withBackend } from "./queue/
 import { placeOf } from "./queue/create-hint.ts";
 import { programOptions, workerOptions } from "./queue/work.ts";
 
-export function run(context: Context, args: readonly string[], flags: Flags): Promise<number> {
+export async function run(context: Context, args: readonly string[], flags: Flags): Promise<number> {
   const [name, ...agent] = args;
   const queues = queuesOf(name!);
   const { signal } = context;
   if (flags.status) return showStatus(context, queues, agent, flags);
-  return withBackend(context, flags, async (backend) => {
+  const list = flags.from === undefined ? undefined : await listFrom(context, String(flags.from));
+  return await withBackend(context, flags, async (backend) => {
     if (agent.length === 0) {
       throw new AgentqError("usage", "name the agent to run: run QUEUE -- AGENT…");
     }
@@ -34,6 +38,7 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
     const document = await runJobs(backend, queues, agent, {
       ...context.settings,
       signal,
+      list,
       repairs: flags.repairs as number,
       maxRuns: flags["max-runs"] as number | undefined,
       graceMs: milliseconds(flags, "grace"),
@@ -55,11 +60,23 @@ export function run(context: Context, args: readonly string[], flags: Flags): Pr
       onProgress: progressTo(context),
       onResult(result) {
         const jobs = withCommands(context, flags, result.jobs);
-        context.print({ ...result, jobs }, () => describeRun(jobs));
+        context.print({ ...result, jobs }, () => describeRun(jobs, list === undefined));
       },
     });
     return document.ok ? 0 : signal.aborted ? STOPPED : 1;
-  }, { queue: queues[0], long: true });
+  }, { queue: queues[0], long: true, create: list !== undefined });
+}
+
+/** @throws `list-invalid`, `io-error` */
+async function listFrom({ signal }: Context, path: string): Promise<RunOptions["list"]> {
+  const { MAX_LIST_BYTES, readList } = await import("../../src/run/list/read.ts");
+  const chunks: Uint8Array[] = [];
+  let size = 0;
+  for await (const chunk of path === "-" ? inputChunks(signal) : createReadStream(path)) {
+    chunks.push(chunk);
+    if ((size += chunk.length) > MAX_LIST_BYTES) break;
+  }
+  return readList(Buffer.concat(chunks), path === "-" ? "standard input" : path);
 }
 
 async function showStatus(
@@ -113,7 +130,8 @@ function progressTo({ progress, verbose }: Context): (event: RunEvent) => void {
   const last = new Map<string, string>();
   const warned = new Set<string>();
   return ({ kind, id = "", text, label }) => {
-    if (kind === "step" || kind === "end") {
+    if (kind === "list") progress.line(`${id}: ${text}`);
+    else if (kind === "step" || kind === "end") {
       if (text !== "" && last.get(id) !== text) progress.line(`${id}: ${shortReason(text)}`);
       last.set(id, text);
       if (kind === "step") running.add(id);

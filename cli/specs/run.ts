@@ -30,6 +30,14 @@ export const RUN_COMMAND: CommandSpec = {
   ],
   flags: [
     {
+      name: "from",
+      kind: "text",
+      value: "FILE",
+      argvOnly: true,
+      description:
+        "add the new jobs of a checklist, JSON or lines (- is standard input), and imply --until-empty",
+    },
+    {
       name: "status",
       kind: "boolean",
       argvOnly: true,

@@ -14,6 +14,7 @@ import { plainCommand } from "./agent/adapter.ts";
 import { openCache } from "./clone/cache.ts";
 import { cleanUp } from "./clone/cleanup.ts";
 import { clientIn, SILENT, sourceOf } from "./clone/source.ts";
+import { enqueueList } from "./list/plan.ts";
 import type { RunDocument } from "./show/schema.ts";
 import { summarize } from "./show/summary.ts";
 import { createHandler } from "./worker/handler.ts";
@@ -55,6 +56,8 @@ export async function runJobs(
   checkArgument("backend", backend);
   checkRun(agent, options);
   const queues = checkQueueList([queue].flat());
+  if (options.list && queues.length > 1) throw new AgentqError("usage", "a list needs one queue");
+  if (options.list) options = { ...options, worker: { ...options.worker, untilEmpty: true } };
   const { repo, remote, branch, namespace, signal = new AbortController().signal } = options;
   const state = options.state && absolutePath(options.state);
   const opener = repositoryOpener(repo);
@@ -111,9 +114,10 @@ async function prepare(
   };
   const landing = { use: clientIn(cache, clientOptions), withOrigin: cache.withOrigin };
   const drain = (why: string): void => draining.abort(why);
+  const listed = options.list ? await enqueueList(queues, landing, options) : new Map();
   const seen = (await messagesOf(queues)).map((one) => ({ ...nameOf(one), token: one.token }));
   return {
-    ...{ ...queues, source, target, cache, clientOptions, landing, drain, beganAt: Date.now() },
+    ...{ ...queues, source, target, cache, clientOptions, landing, listed, drain, beganAt: Date.now() },
     adapter: plainCommand(argv),
     options: { ...options, agent: how },
     waiting: createWaiting(queues, landing),

@@ -20,6 +20,7 @@ import { randomBytes } from "../../platform/hash.ts";
 import { BLOCKED_FILE } from "../agent/blocked.ts";
 import type { Cache } from "./cache.ts";
 import { claimantOf } from "../job/claims.ts";
+import type { Stamped } from "../job/ownership.ts";
 import { hooksOfRun, writeHooks } from "./hooks.ts";
 import { clientIn, configText, type Place, type Source } from "./source.ts";
 
@@ -89,7 +90,7 @@ export function inClone<T>(directory: string, read: (clone: Repository) => T): T
 export async function makeClone(
   { source, cache }: { readonly source: Source; readonly cache: Cache },
   directory: string,
-  { token }: { readonly token: string },
+  job: Stamped,
   options: ClientOptions & { readonly signal: AbortSignal },
 ): Promise<void> {
   const from = await cache.refresh(options.signal);
@@ -103,20 +104,20 @@ export async function makeClone(
     const urlLine = (value: string): string => configText({ key: "remote.origin.url", value });
     const text = fs.readFileSync(file, "utf8").replace(urlLine(from), () => urlLine(source.url));
     fs.writeFileSync(file, text + configText({ key: "include.path", value: INCLUDED_FILE }));
-    fs.writeFileSync(join(directory, ".git", "agentq-id"), claimantOf(token));
+    fs.writeFileSync(join(directory, ".git", "agentq-id"), claimantOf(job.token));
   });
   if (!source.isLocal) {
     const use = clientIn({ directory, settings: cache.settings }, options);
     await use((client) => client.start());
   }
-  protectClone(source, directory, token);
+  protectClone(source, directory, job);
 }
 
 /** Gives a clone what protects the caller's own: its settings, hooks, excludes, attributes and local files. */
 export function protectClone(
   source: Source,
   directory: string,
-  token: string,
+  job: Stamped,
 ): void {
   const { caller, settings } = source;
   const gitDir = join(directory, ".git");
@@ -132,7 +133,7 @@ export function protectClone(
     ...local.map(({ path }) => `\n/${path.replace(/[\\*?[ ]/g, "\\$&")}\n`),
   ];
   writingTo(gitDir, () => {
-    writeHooks(gitDir, source, token);
+    writeHooks(gitDir, source, job);
     fs.writeFileSync(join(gitDir, INCLUDED_FILE), [...settings, NO_PUSH].map(configText).join(""));
     // The commands that a summary suggests run without the environment of `run`.
     if (caller) fs.writeFileSync(join(gitDir, LENDER_FILE), caller.gitDir);

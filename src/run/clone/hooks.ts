@@ -11,7 +11,7 @@ import { hasHookFile } from "../../git/transport/file/hook-files.ts";
 import { checksSubmits } from "../../landing/setup/init/hook/place.ts";
 import { findShell } from "../../platform/process/shell.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
-import { addingTrailer } from "../job/ownership.ts";
+import { addingTrailers, type Stamped } from "../job/ownership.ts";
 import type { Source } from "./source.ts";
 
 /** The events for which a project's setup may install a hook while the job runs. */
@@ -95,13 +95,13 @@ ${body}) || exit
 /** The folder of the hooks for the calls that `run` makes itself. No stored setting leads to it. */
 export const hooksOfRun = (gitDir: string): string => join(gitDir, "agentq-hooks");
 
-export function writeHooks(gitDir: string, source: Source, token: string): void {
+export function writeHooks(gitDir: string, source: Source, job: Stamped): void {
   const callers = callersHooks(source);
   const setting = shellWord(source.config.get("core.hooksPath") ?? "");
   for (const name of new Set([...EVENTS, ...callers.keys()])) {
     const path = callers.get(name);
     const calling = path === undefined ? "" : callingCallers(gitDir, name, path);
-    const stamping = name === "prepare-commit-msg" ? addingTrailer(token) : "";
+    const stamping = name === "prepare-commit-msg" ? addingTrailers(job) : "";
     if (calling || stamping) writeHook(gitDir, join(gitDir, "hooks"), name, calling + stamping);
     // A clone that has set itself up as the caller has runs its own copy instead.
     const unlessOwnCopy = calling &&

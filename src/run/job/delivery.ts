@@ -13,7 +13,7 @@ import type { Run } from "../worker/run.ts";
 import type { Reservation } from "../worker/starts.ts";
 import { holdsClaim, renewClaim } from "./claims.ts";
 import { type Landing, taskOrNull } from "./landing.ts";
-import { isOwnTask } from "./ownership.ts";
+import { isOwnTask, isTaskOfTitle } from "./ownership.ts";
 
 export interface Delivery {
   readonly run: Run;
@@ -72,9 +72,11 @@ export function openDelivery(
     const isNew = knownTicket !== undefined && knownTicket !== newestTicket(task);
     knownTicket = newestTicket(task);
     if (task === null) return null;
-    if (!await isOwnTask(landing, task, token, record.job)) {
-      throw new UsedId(task.number, message.token !== undefined);
-    }
+    // Two machines may have enqueued one list at the same moment.
+    const title = run.listed.get(id)?.title;
+    const isOwn = await isOwnTask(landing, task, token, record.job) ||
+      title !== undefined && await isTaskOfTitle(landing, task, title);
+    if (!isOwn) throw new UsedId(task.number, message.token !== undefined);
     if (record.job.task !== task.number) record.update({}, { type: "adopted", task: task.number });
     // A cancel that came just before this ticket has found nothing to withdraw.
     if (isNew) await assertHeld();

@@ -5,7 +5,7 @@ import { hash } from "../../platform/hash.ts";
 import { withoutNotes } from "../../queuefs/note.ts";
 import { PermanentFailure } from "../../queuefs/worker/reason.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
-import { linesOf } from "./after-lines.ts";
+import { afterLines, linesOf } from "./after-lines.ts";
 
 export interface JobText {
   readonly text: string;
@@ -36,15 +36,24 @@ export const digestOf = (data: Uint8Array | null): string =>
  * The line that becomes the job's title. That of a job in JSON is its `title`, or else its id.
  * @param skipped the lines that only name other jobs
  */
-export function titleLineOf(id: string, text: string, skipped: readonly string[]): string | null {
+function titleLineOf(id: string, text: string, skipped: readonly string[]): string | null {
   const json = /^\s*[[{]/.test(text) ? attempt(() => JSON.parse(text)) : undefined;
   const title = typeof json?.title === "string" ? `${json.title}\n${id}` : id;
   const lines = linesOf(json === undefined ? text : title);
   return lines.find((line) => line.trim() !== "" && !skipped.includes(line)) ?? null;
 }
 
-export const asTitle = (line: string): string =>
+const asTitle = (line: string): string =>
   withoutOrders(line.replace(/\p{Cc}/gu, " ").trim().slice(0, MAX_TITLE).toWellFormed());
+
+/** The title of a job that no worker has read. `ids` are those that an `After:` line may name. */
+export function titleOfText(id: string, data: Uint8Array, ids?: ReadonlySet<string>): string | null {
+  const text = new TextDecoder().decode(data);
+  const skipped = afterLines(text)
+    .filter(({ form, words }) => form === "exact" || words.every((word) => ids?.has(word)));
+  const line = titleLineOf(id, text, skipped.flatMap(({ lines }) => lines));
+  return line === null ? null : asTitle(withoutSecrets(line));
+}
 
 /** @throws {PermanentFailure} if the text has no title that can be published */
 export function readJob(id: string, text: string, skipped: readonly string[]): JobText {

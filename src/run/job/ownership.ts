@@ -4,29 +4,44 @@
  */
 import { isAgentqError } from "../../errors.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
+import { hash } from "../../platform/hash.ts";
+import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Job } from "../rules/fold.ts";
 import type { Landing } from "./landing.ts";
 
-const trailerOf = (token: string): string => `Job-Stamp: ${token}`;
+export interface Stamped {
+  readonly id: string;
+  readonly token: string;
+  readonly title?: string | undefined;
+}
 
-/** Adds the token to the message's own trailers, as the hook does, which a tool may have displaced. */
-export function withTrailer(message: string, token: string): string {
+const digestOf = (title: string): string => hash("sha256", title).slice(0, 12);
+
+/** The agent may choose the commit's title, so the digest records the job's own. */
+const trailersOf = ({ id, token, title }: Stamped): string[] => [
+  `Job-Stamp: ${token}`,
+  `Job-Id: ${id}`,
+  ...title === undefined ? [] : [`Job-Digest: ${digestOf(title)}`],
+];
+
+/** Adds them to the message's own trailers, as the hook does, which a tool may have displaced. */
+export function withTrailers(message: string, job: Stamped): string {
   const hasTrailers = /\n\n(?:[\w-]+: .*\n)*[\w-]+: .*$/.test(message);
-  return `${message}${hasTrailers ? "\n" : "\n\n"}${trailerOf(token)}`;
+  return `${message}${hasTrailers ? "\n" : "\n\n"}${trailersOf(job).join("\n")}`;
 }
 
 /**
- * The end of a `prepare-commit-msg` hook. The trailer joins the message's own trailers, because git and hosts read only
+ * The end of a `prepare-commit-msg` hook. The trailers join the message's own trailers, because git and hosts read only
  * the last paragraph. Without git, a paragraph counts as trailers if all of its lines are.
  */
-export const addingTrailer = (token: string): string =>
+export const addingTrailers = (job: Stamped): string =>
   `[ -n "$2" ] || exit 0
-trailer='${trailerOf(token)}' message= place=title
+message= place=title
 while IFS= read -r line || [ -n "$line" ]; do
   message="$message$line
 "
   case $place:$line in
-    *"$trailer"*) exit 0 ;;
+    *"${trailersOf(job)[0]}"*) exit 0 ;;
     title: | gap: | text: | trailers:) place=gap ;;
     title:* | text:* | trailers:[[:blank:]]*) ;;
     *:"BREAKING CHANGE: "* | *:"(cherry picked from commit "*) place=trailers ;;
@@ -36,22 +51,31 @@ done <"$1"
 [ -n "$message" ] || exit 0
 printf %s "$message" >"$1"
 git interpret-trailers --in-place --no-divider --where end --if-exists add --if-missing add \\
-  --trailer "$trailer" "$1" 2>/dev/null && exit
+  ${trailersOf(job).map((line) => `--trailer ${shellWord(line)}`).join(" ")} "$1" 2>/dev/null && exit
 [ $place = trailers ] || echo >>"$1"
-echo "$trailer" >>"$1"
+printf '%s\\n' ${trailersOf(job).map(shellWord).join(" ")} >>"$1"
 `;
 
-const tokensIn = (message: string): string[] =>
-  [...message.matchAll(/^Job-Stamp: (\w+)$/gm)].map(([, token]) => token!);
-
-/** A repair may have replaced the task's message, and then its commits still have the token. */
-async function tokensOf(landing: Landing, task: TaskStatusDocument): Promise<string[]> {
-  if (tokensIn(task.message).length > 0) return tokensIn(task.message);
+/** A repair may have replaced the task's message, and a purge removes it. Then its commits still have the trailers. */
+async function valuesOf(landing: Landing, task: TaskStatusDocument, name: string): Promise<string[]> {
+  const valuesIn = (message: string): string[] =>
+    [...message.matchAll(new RegExp(`^${name}: (\\w+)$`, "gm"))].map(([, value]) => value!);
+  if (valuesIn(task.message).length > 0) return valuesIn(task.message);
   const candidates = [...new Set(task.tickets.map(({ candidate }) => candidate))];
   const commits = await landing.withOrigin((origin) => origin.readCommits(candidates))
-    // A purge removes them.
+    // A purge removes those that have not landed.
     .catch((error) => isAgentqError(error) && !error.retryable ? null : Promise.reject(error));
-  return [...commits?.values() ?? []].flatMap((data) => tokensIn(new TextDecoder().decode(data)));
+  return [...commits?.values() ?? []].flatMap((data) => valuesIn(new TextDecoder().decode(data)));
+}
+
+/** Whether the task is that of a job with this first line. Without a digest, only its own title can show that. */
+export async function isTaskOfTitle(
+  landing: Landing,
+  task: TaskStatusDocument,
+  title: string,
+): Promise<boolean> {
+  const digests = await valuesOf(landing, task, "Job-Digest");
+  return digests.length > 0 ? digests.includes(digestOf(title)) : task.title === title;
 }
 
 /** A task without any token is the job's only if the record shows that the key was free when the agent began. */
@@ -62,6 +86,6 @@ export async function isOwnTask(
   job: Pick<Job, "task" | "hasBegun">,
 ): Promise<boolean> {
   if (job.task === task.number) return true;
-  const tokens = await tokensOf(landing, task);
+  const tokens = await valuesOf(landing, task, "Job-Stamp");
   return tokens.length > 0 ? tokens.some((one) => one === token) : job.hasBegun;
 }

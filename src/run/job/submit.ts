@@ -12,7 +12,7 @@ import { NO_CHANGE, type Stop } from "../rules/events.ts";
 import { newestTicket } from "../rules/task.ts";
 import { isFault } from "../worker/faults.ts";
 import type { Delivery } from "./delivery.ts";
-import { withTrailer } from "./ownership.ts";
+import { withTrailers } from "./ownership.ts";
 
 type Task = TaskStatusDocument | null;
 type Objection = Omit<Stop, "command">;
@@ -67,7 +67,7 @@ function messageOf({ record }: Delivery, task: Task, isEdited: boolean): string 
   if (task !== null) return newestTicket(task) === round?.ticket ? undefined : task.title;
   // With nothing to commit, no hook would see the message, and it would still name the landing.
   if (!isEdited && (isTitleRefused || message !== null)) return undefined;
-  return withTrailer(message ?? record.title!, record.token);
+  return withTrailers(message ?? record.title!, record);
 }
 
 /** Returns the task as it is afterwards. */

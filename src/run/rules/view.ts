@@ -126,8 +126,11 @@ export function viewOf(job: Job, place: Place, task: Task | null | undefined, si
     case "here":
       return open(stageOf(job) === "landing" ? "landing" : "working", stageOf(job));
     default: {
+      if (place === "gone" && task && isQueued(task)) return open("landing", "elsewhere");
       const { kind, ...rest } = endingOf(job, place, task, since);
-      return { ...rest, state: SHOWN[kind][0], outcome: SHOWN[kind][1], stage: null };
+      const isEarlier = kind === "landed" && (rest.landedAt ?? since) < since;
+      const [state, outcome] = SHOWN[isEarlier ? "landed-earlier" : kind];
+      return { ...rest, state, outcome, stage: null };
     }
   }
 }

@@ -4,7 +4,7 @@ import type { DeadLetter } from "../../queuefs/contract.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
 import { isFree } from "../clone/clones.ts";
 import { type Landing, taskOrNull } from "../job/landing.ts";
-import { isOwnTask } from "../job/ownership.ts";
+import { isOwnTask, isTaskOfTitle } from "../job/ownership.ts";
 import type { Place } from "../rules/view.ts";
 import { type JobName, type JobRecord, keyOf, nameOf } from "../worker/records.ts";
 import { lettersOf, messagesOf, type Queues } from "../worker/run.ts";
@@ -16,6 +16,8 @@ export interface Entry extends JobName {
   readonly data?: Uint8Array | null;
   readonly letter?: DeadLetter;
   readonly record?: JobRecord | undefined;
+  /** Its title, if it is on the run's list. Any task with that first line is then its own. */
+  readonly listed?: string | undefined;
   /** The job's own task. Undefined if the origin was not read. */
   task?: TaskStatusDocument | null;
 }
@@ -82,13 +84,14 @@ export async function addTasks(
   const byNumber = new Map(all.map((task) => [task.number, task]));
   const byKey = new Map(all.toReversed().map((task) => [task.key, task]));
   for (const entry of entries) {
-    const { id, token, record } = entry;
+    const { id, token, record, listed } = entry;
     const task = byNumber.get(record?.job.task ?? -1) ?? byKey.get(id) ??
-      (hasVanished(entry) ? await taskOrNull(landing, id) : null);
+      (hasVanished(entry) && !entry.task ? await taskOrNull(landing, id) : null);
     if (task?.key !== id) continue;
     // Without a record or a token, only the worker that has acknowledged the job could tell.
     const job = record?.job ?? { task: null, hasBegun: task.updatedAt >= since };
     const isOwn = token === undefined ? job.hasBegun : await isOwnTask(landing, task, token, job);
-    entry.task = isOwn ? task : null;
+    const isListed = !isOwn && listed !== undefined && await isTaskOfTitle(landing, task, listed);
+    entry.task = isOwn || isListed ? task : null;
   }
 }

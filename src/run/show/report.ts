@@ -1,23 +1,12 @@
 /** Builds the jobs of the document of `run`. */
 import fs from "node:fs";
 import { spell } from "../../advice/spell.ts";
-import { withoutSecrets } from "../../secrets/redactor.ts";
 import { lastWordsIn, logPathOf } from "../agent/logs.ts";
-import { afterLines } from "../job/after-lines.ts";
-import { asTitle, titleLineOf } from "../job/job-text.ts";
+import { titleOfText } from "../job/job-text.ts";
 import { NEW_JOB } from "../rules/fold.ts";
 import { viewOf } from "../rules/view.ts";
 import type { Entry } from "./listing.ts";
 import type { JobReport, RunDocument } from "./schema.ts";
-
-/** The title of a job that no worker of this machine has read. */
-function titleOf({ id, data }: Entry, ids: ReadonlySet<string>): string | null {
-  const text = new TextDecoder().decode(data ?? undefined);
-  const skipped = afterLines(text)
-    .filter(({ form, words }) => form === "exact" || words.every((word) => ids.has(word)));
-  const line = titleLineOf(id, text, skipped.flatMap(({ lines }) => lines));
-  return line === null ? null : asTitle(withoutSecrets(line));
-}
 
 function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobReport {
   const { id, queue, place, record, letter, task } = entry;
@@ -31,7 +20,7 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
   const isRunning = place === "here" && job.work === "running";
   return {
     ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
-    title: record?.title ?? (entry.data ? titleOf(entry, ids) : task?.title ?? null),
+    title: record?.title ?? entry.listed ?? (entry.data ? titleOfText(id, entry.data, ids) : task?.title ?? null),
     command: view.command ?? (isOfTask ? spell("show", { key: id }) : null),
     clone: job.clone ?? job.earlier?.clone ?? null,
     failed: letter?.failedId ?? null,

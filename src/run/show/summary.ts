@@ -1,5 +1,7 @@
 /** Says what has become of each job of a run, and of each job that ended badly in a run that reported nothing. */
+import { groupBy } from "../../platform/group-by.ts";
 import { quietly } from "../../platform/quietly.ts";
+import { hasLanded } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
 import { amend, keyOf, labelOf } from "../worker/records.ts";
 import { recordsOf, type Run } from "../worker/run.ts";
@@ -22,35 +24,46 @@ function belongsTo({ seen, beganAt, options }: Run, entry: Entry): boolean {
   return job !== undefined && endedAt! >= beganAt || !isReported && !isLanded(ending);
 }
 
-export async function summarize(run: Run): Promise<RunDocument> {
-  const { beganAt, seen, options } = run;
-  const all = await listJobs(run, recordsOf(run));
-  const listed = new Set(all.map(keyOf));
-  const unknown = [...seen.values()].filter((job) => !listed.has(keyOf(job)));
-  const order = new Map([...seen.keys()].map((label, index) => [label, index]));
+/** The jobs of the run in its order, with one entry at least for each job of its list. */
+function entriesOf(run: Run, all: readonly Entry[]): Entry[] {
+  const { seen, listed, queues: [queue] } = run;
+  const keys = new Set(all.map(keyOf));
+  const unknown = [...seen.values()].filter((job) => !keys.has(keyOf(job)));
   const entries = [...all, ...unknown.map((job): Entry => ({ ...job, place: "gone" }))]
-    .filter((entry) => belongsTo(run, entry))
+    .filter((entry) => belongsTo(run, entry));
+  const ids = new Set(entries.map(({ id }) => id));
+  const byId = groupBy(all, ({ id }) => id);
+  for (const [id, { task }] of [...listed].filter(([id]) => !ids.has(id))) {
+    const known = byId.get(id)
+      ?.findLast(({ letter, record }) => letter || task && record?.job.task === task.number);
+    entries.push({ ...known ?? { queue: queue!, id, name: "", place: "gone" }, task });
+  }
+  const order = new Map([...seen.keys()].map((label, index) => [label, index]));
+  return entries.map((entry) => ({ ...entry, listed: listed.get(entry.id)?.title }))
     .sort((a, b) => (order.get(labelOf(a)) ?? -1) - (order.get(labelOf(b)) ?? -1));
+}
 
+export async function summarize(run: Run): Promise<RunDocument> {
+  const { beganAt, options } = run;
+  const all = await listJobs(run, recordsOf(run));
+  const entries = entriesOf(run, all);
   // A person may have approved a task since, or another host may have retried a job.
-  const unsure = entries.filter(({ place, record }) =>
-    place === "gone" && !(record?.job.ending && isLanded(record.job.ending))
+  const unsure = entries.filter(({ place, record, task }) =>
+    place === "gone" && !(record?.job.ending && isLanded(record.job.ending)) &&
+    !(task && hasLanded(task))
   );
-  const since = Math.min(
-    beganAt,
-    unsure.find(({ record }) => record)?.record?.startedAt ?? beganAt,
-  );
+  const since = unsure.reduce((time, { record }) => Math.min(time, record?.startedAt ?? time), beganAt);
   await addTasks(run.landing, unsure, since).catch((error) => {
     if (unsure.some(hasVanished)) throw error;
   });
   const document = documentOf(reportsOf(entries, beganAt));
   await options.onResult?.(document);
 
-  const named = new Set(entries);
+  const named = new Set(entries.map(keyOf));
   for (const entry of all.filter(hasEnded)) {
     const { id, queue, record } = entry;
     if (!record?.job.ending || record.job.isReported) continue;
-    if (!named.has(entry)) {
+    if (!named.has(keyOf(entry))) {
       if (record.job.ending.kind !== "removed") continue;
       const kept = record.job.clone === null ? "" : `. Its clone is ${record.job.clone}`;
       options.onProgress?.({

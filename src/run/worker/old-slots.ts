@@ -37,6 +37,6 @@ export function eventsInSlots(source: Source, id: string, digest: string): unkno
 export function takeOverSlot(source: Source, { id, token, job: { clone } }: HeldRecord): void {
   fs.rmSync(join(slotsOf(source), begunFileOf(id)), { force: true });
   if (clone === null || !fs.existsSync(`${clone}.json`)) return;
-  protectClone(source, clone, token);
+  protectClone(source, clone, { id, token });
   fs.rmSync(`${clone}.json`);
 }

@@ -15,11 +15,11 @@ import type { Client } from "../../landing/client/commands/mod.ts";
 import type { RunDocument } from "../show/schema.ts";
 
 /**
- * `step`: a job has reached a new step. `end`: the worker has let go of it. `output`: redacted lines of its agent.
+ * `list`: a job of the list was added or skipped. `step`: a job has reached a new step. `end`: the worker has let go of it. `output`: redacted lines of its agent.
  * The other kinds come from the landing queue's client.
  */
 export interface RunEvent extends Omit<ProgressEvent, "kind"> {
-  readonly kind: ProgressEvent["kind"] | "step" | "end" | "output";
+  readonly kind: ProgressEvent["kind"] | "list" | "step" | "end" | "output";
   /** The job's id. */
   readonly id?: string;
 }
@@ -31,6 +31,8 @@ export type CheckOptions = Pick<
 >;
 
 export interface RunOptions extends Settings {
+  /** Creates the queue if needed, enqueues the jobs that are new, and runs until none can go on. See `readList`. */
+  readonly list?: readonly { readonly id: string; readonly text: string }[] | undefined;
   /** How often a job's refusal goes back to the agent. Defaults to 2. */
   readonly repairs?: number | undefined;
   /** Ends the run after this many starts of the agent, repairs included. */
@@ -55,6 +57,11 @@ export interface RunOptions extends Settings {
 const part = z.optional(z.looseObject({}));
 const runOptions = z.strictObject({
   ...clientOptions.shape,
+  list: z.optional(
+    z.array(z.looseObject({ id: text, text })).check(
+      z.refine((jobs) => new Set(jobs.map(({ id }) => id)).size === jobs.length, "repeats an id"),
+    ),
+  ),
   repairs: z.optional(integer(0)),
   maxRuns: z.optional(integer(1)),
   maxCost: z.optional(z.number().check(z.gt(0))),

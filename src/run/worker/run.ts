@@ -5,6 +5,7 @@ import type { Adapter } from "../agent/adapter.ts";
 import type { Cache } from "../clone/cache.ts";
 import type { Source } from "../clone/source.ts";
 import type { Landing } from "../job/landing.ts";
+import type { Listed } from "../list/plan.ts";
 import type { Start } from "../rules/limit.ts";
 import type { RunOptions } from "./options.ts";
 import { type JobName, type JobRecord, recordsIn, type Target } from "./records.ts";
@@ -23,6 +24,8 @@ export interface Run extends Queues {
   readonly source: Source;
   readonly target: Target;
   readonly cache: Cache;
+  /** The jobs of the option `list`, by their ids. */
+  readonly listed: ReadonlyMap<string, Listed>;
   readonly waiting: Waiting;
   /** The starts from which rules/limit.ts recognizes a usage limit. */
   readonly night: Start[];

@@ -1,0 +1,72 @@
+/** Enqueues the jobs of a list that are new. A job is known by its id, and told from another by its first line. */
+import { AgentqError } from "../../errors.ts";
+import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
+import { formatDate } from "../../platform/format.ts";
+import { quoted } from "../../queuefs/names.ts";
+import { titleOfText } from "../job/job-text.ts";
+import type { Landing } from "../job/landing.ts";
+import { isTaskOfTitle } from "../job/ownership.ts";
+import { hasLanded } from "../rules/task.ts";
+import type { RunOptions } from "../worker/options.ts";
+import { lettersOf, messagesOf, type Queues } from "../worker/run.ts";
+
+export interface Listed {
+  readonly title: string;
+  /** The task that it had before this run. */
+  readonly task: TaskStatusDocument | undefined;
+}
+
+function takenId(id: string, title: string, other: string, where: string): AgentqError {
+  return new AgentqError(
+    "list-invalid",
+    `the list's job ${quoted(title)} has the id ${id}, which belongs to ${quoted(other)} ${where}`,
+    {
+      hint:
+        "Nothing was enqueued. If they are one job, restore its first line, or take it off the list. Otherwise give it another id.",
+      details: { id },
+    },
+  );
+}
+
+function whySkipped(task: TaskStatusDocument): string {
+  if (!hasLanded(task)) return `its task is ${task.state}`;
+  return task.endedAt === null ? "it has landed" : `it landed on ${formatDate(task.endedAt)}`;
+}
+
+/** Returns the jobs of the list by their ids. @throws `list-invalid`, `limit-exceeded` */
+export async function enqueueList(
+  queues: Queues,
+  landing: Landing,
+  { list = [], onProgress }: RunOptions,
+): Promise<Map<string, Listed>> {
+  const listed = new Map<string, Listed>();
+  const { backend, queues: [queue] } = queues;
+  await backend.create(queue!);
+  // A job submits or fails before it leaves its queue, so in this order it is seen.
+  const messages = new Map((await messagesOf(queues)).map((one) => [one.id, one]));
+  const letters = new Map((await lettersOf(queues)).map((one) => [one.id, one]));
+  const all = list.length === 0 ? [] : await landing.use((client) => client.tasks());
+  const tasks = new Map(all.toReversed().map((task) => [task.key, task]));
+  const skipped = new Map<string, string>();
+  for (const { id, text } of list) {
+    const title = titleOfText(id, new TextEncoder().encode(text)) ?? "";
+    const [known, task] = [messages.get(id) ?? letters.get(id), tasks.get(id)];
+    const other = known?.data ? titleOfText(id, known.data) : title;
+    if (other !== title) throw takenId(id, title, other ?? "", `in the queue ${queue}`);
+    if (task && !await isTaskOfTitle(landing, task, title)) {
+      throw takenId(id, title, task.title, `(task ${task.number})`);
+    }
+    listed.set(id, { title, task });
+    if (messages.has(id)) skipped.set(id, "it is in the queue");
+    else if (task && (hasLanded(task) || !known)) skipped.set(id, whySkipped(task));
+    else if (known) skipped.set(id, "it is a dead letter");
+  }
+  const added = list.filter(({ id }) => !skipped.has(id))
+    .map(({ id, text }) => ({ id, data: new TextEncoder().encode(text) }));
+  if (added.length > 0) await backend.enqueue(queue!, added);
+  for (const [id, { title }] of listed) {
+    const text = skipped.has(id) ? `skipped, because ${skipped.get(id)}` : "added";
+    onProgress?.({ kind: "list", id, text: `${text}: ${title}` });
+  }
+  return listed;
+}
