@@ -1,0 +1,126 @@
+/**
+ * Reads the open boxes of a Markdown checklist. Every line that looks like a box is a job, a detail of one, ticked,
+ * or an example in fenced code or a comment. Any other is refused, so that no work is dropped silently.
+ */
+import MarkdownIt, { type Token } from "markdown-it";
+import { afterLines } from "../job/after-lines.ts";
+import { invalid, type Item, MAX_DEPTH, oneLine, tooDeep } from "./item.ts";
+
+/** Without its marks, text that is struck out would mean the opposite. */
+const inline = new MarkdownIt({ html: true }).disable("strikethrough");
+const blocks = new MarkdownIt({ html: true }).disable("inline");
+
+/** The start of a line or of a table's cell, with any bullet, number or other marks. */
+const LEAD = String.raw`(?:^(?:\s*[a-z][.)])?[^\p{L}\x60[]*|\|[ *-]{0,80})`;
+const ANY_BOX = new RegExp(String.raw`${LEAD}(?:\[[\sx]{0,3}\](?!\()|[☐☑☒])`, "iu");
+const UNTICKED_BOX = new RegExp(String.raw`${LEAD}(?:\[\s{0,3}\](?!\()|☐)`, "iu");
+/** A box at the start of a list item. It captures the mark. A digit is a footnote, and no mark. */
+const BOX = /^\[(\s| ?[^\]\d\s]?\ufe0f? ?(?=\](?![([])))\]/u;
+const BULLET = /^\s*(?:[-*+]|\d+[.)])\s/;
+const FRONT_MATTER = /^(---|\+\+\+) *\n[\w-]+ *[:=][^]*?\n\1 *(?=\n|$)/;
+const HINT = "Write `- [ ] TITLE` for a job and `- [x] TITLE` for a finished one. " +
+  "Put an example in a fenced code block.";
+
+export const hasBox = (line: string): boolean => ANY_BOX.test(line);
+
+export function checklistItems(text: string, name: string): Item[] {
+  const source = text.replace(/\p{Zs}/gu, " ").replace(/[\u200b\ufeff]/g, "")
+    .replace(FRONT_MATTER, (matter) => matter.replace(/[^\n]+/g, ""));
+  const lines = source.split("\n");
+  const env = {};
+  const tokens = blocks.parse(source, env);
+  const items: Item[] = [];
+  /** The lines that may hold a box. */
+  const isRead = new Uint8Array(lines.length);
+  let headings: string[] = [];
+  let parents: string[] = [];
+  let jobEnd = 0;
+  for (const [index, token] of tokens.entries()) {
+    if (token.map === null) continue;
+    const [start, end] = token.map;
+    // A list and its item are a level each.
+    if (token.level > 2 * MAX_DEPTH + 1) throw tooDeep(name, start + 1);
+    if (isExample(token)) isRead.fill(1, start, end);
+    if (start < jobEnd) continue;
+    if (token.type === "heading_open" && token.level === 0) {
+      headings = headings.slice(0, Number(token.tag[1]) - 1);
+      headings[Number(token.tag[1]) - 1] = plainWords(tokens[index + 1]!.content, env);
+    }
+    if (token.type !== "list_item_open") continue;
+    const paragraph = tokens[index + 1]!.type === "paragraph_open" ? tokens[index + 2]! : undefined;
+    const [box = "", mark] = BOX.exec(paragraph?.content ?? "") ?? [];
+    const written = titleLines(paragraph?.content.slice(box.length) ?? "");
+    const title = plainWords(written.join("\n"), env);
+    parents = parents.slice(0, token.level - 1);
+    if (mark === undefined || /x/i.test(mark)) {
+      parents[token.level - 1] = title;
+      continue;
+    }
+    const problem = problemOf(mark, title, lines[start]!);
+    if (problem !== undefined) throw invalid(name, start + 1, problem, HINT);
+    const indent = indentOf(lines[start]!);
+    jobEnd = end;
+    // Markdown wants a detail of `1.` to be indented by three, but a reader sees it at two.
+    while (jobEnd < lines.length && indentOf(lines[jobEnd]!) >= indent + 2) jobEnd++;
+    for (let at = start; at < jobEnd; at++) if (indentOf(lines[at]!) > indent) isRead[at] = 1;
+    isRead[paragraph!.map![0]] = 1;
+    const original = oneLine(written.join(" "));
+    const below = dedent(lines.slice(paragraph!.map![0] + written.length, jobEnd));
+    // The plain title lacks the targets of links, and the underscores of a name like __init__.
+    const details = original === title ? below : `As written: ${original}\n\n${below}`;
+    const section = [...headings, ...parents].filter((words) => words !== "");
+    items.push({ line: start + 1, title, section, details });
+  }
+  const stray = lines.findIndex((line, at) => !isRead[at] && UNTICKED_BOX.test(line));
+  if (stray >= 0) throw invalid(name, stray + 1, "has a box that does not begin a list item", HINT);
+  if (items.length > 0) return items;
+  const first = text.split("\n").findIndex(hasBox) + 1;
+  throw invalid(name, first, "begins a checklist that has no open item", HINT);
+}
+
+function problemOf(mark: string, title: string, line: string): string | undefined {
+  if (!/^\s$/.test(mark)) return `has the box [${mark}], which is neither open nor ticked`;
+  if (/^[^[]*>/.test(line)) return "has an open box in a quote";
+  if (title === "") return "has an open box without a title";
+  if (title.startsWith("~~")) return "has an open box whose title is struck out";
+}
+
+/** A fence or a comment that is never closed is no example, because it swallows the rest of the list. */
+function isExample({ type, content, map }: Token): boolean {
+  if (type === "html_block") return /^\s*<!--/.test(content) && content.includes("-->");
+  return type === "fence" && content.replace(/[^\n]$/, "\n").split("\n").length < map![1] - map![0];
+}
+
+/** The lines of an item's first paragraph, up to one that is a detail. */
+function titleLines(paragraph: string): string[] {
+  const lines = paragraph.split("\n");
+  const isDetail = (line: string): boolean =>
+    BULLET.test(line) || hasBox(line) ||
+    afterLines(line).some(({ form }) => form !== "sentence") || /^\W*after\W*:\W*$/i.test(line);
+  const end = lines.findIndex((line, at) => at > 0 && isDetail(line));
+  return end < 0 ? lines : lines.slice(0, end);
+}
+
+function plainWords(markdown: string, env: Record<string, unknown>): string {
+  const words = inline.parseInline(markdown, env)[0]?.children?.map(({ type, content }) => {
+    if (type.endsWith("break")) return " ";
+    // Other tags stay, because most are words such as Vec<T>.
+    return type === "html_inline" && content.startsWith("<!--") ? "" : content;
+  });
+  return oneLine(words?.join("") ?? "");
+}
+
+/** In columns. A blank line belongs to any item. */
+function indentOf(line: string): number {
+  const length = line.search(/\S/);
+  return length < 0 ? Infinity : line.slice(0, length).replace(/ {0,3}\t/g, "    ").length;
+}
+
+function dedent(lines: readonly string[]): string {
+  const least = lines.reduce((least, line) => Math.min(least, indentOf(line)), Infinity);
+  const shifted = (line: string): string => " ".repeat(indentOf(line) - least) + line.trim();
+  return lines.map((line) => line.trim() === "" ? "" : shifted(line)).join("\n").replace(
+    /^\n+/,
+    "",
+  );
+}

@@ -1,0 +1,32 @@
+/** What the readers of each format share. */
+import { AgentqError } from "../../errors.ts";
+
+export interface Item {
+  readonly line: number;
+  readonly title: string;
+  /** The headings and the list items above it, outermost first. */
+  readonly section: readonly string[];
+  readonly details: string;
+  /** The issue's number or id in its tracker. */
+  readonly issue?: string;
+}
+
+/** The levels of a Markdown list or of a JSON value. */
+export const MAX_DEPTH = 20;
+
+export function invalid(name: string, line: number, problem: string, hint?: string): AgentqError {
+  return new AgentqError("list-invalid", `line ${line} of ${name} ${problem}`, {
+    hint,
+    details: { line },
+  });
+}
+
+export const tooDeep = (name: string, line: number): AgentqError =>
+  invalid(name, line, `is nested more than ${MAX_DEPTH} levels deep`);
+
+export const lineAt = (text: string, offset: number): number =>
+  text.slice(0, offset).split("\n").length;
+
+/** One line, with the same characters however an editor spells its spaces and accents. */
+export const oneLine = (text: string): string =>
+  text.replace(/[\s\p{Cc}\u200b]+/gu, " ").trim().normalize("NFC").toWellFormed();

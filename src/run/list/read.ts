@@ -1,0 +1,119 @@
+/** Turns a Markdown checklist, a tracker's JSON or plain lines into jobs. It does no I/O. */
+import { Buffer, isUtf8 } from "node:buffer";
+import process from "node:process";
+import { AgentqError } from "../../errors.ts";
+import { hash } from "../../platform/hash.ts";
+import { decodeSavedText } from "../../platform/text.ts";
+import { secretsIn } from "../../secrets/known-secrets.ts";
+import { redactorFor } from "../../secrets/redactor.ts";
+import { afterLines } from "../job/after-lines.ts";
+import { checklistItems, hasBox } from "./checklist.ts";
+import { beginsLikeJson, issuesIn } from "./issues.ts";
+import { invalid, type Item, lineAt, oneLine } from "./item.ts";
+
+export interface ListedJob {
+  readonly id: string;
+  /** The public title, and then the private details. */
+  readonly text: string;
+  /** Where the job begins in the list, counted from 1. */
+  readonly line: number;
+}
+
+export const MAX_LIST_BYTES: number = 32 * 1024 * 1024;
+const MAX_JOBS = 10_000;
+/** Bounds the memory of the Markdown parser. */
+const MAX_LINES = 200_000;
+/** What the origin backend takes. */
+const MAX_JOB_BYTES = 64 * 1024;
+const SPLIT = "Split the list into several files.";
+
+/** A heading, a list item, a quote, a fence, a table's row, a comment, or a piece of JSON. */
+const MARKUP = /^(?:(?:#{1,6}|[-*+•>|]|\d+[.)]) |```|~~~|<!--|[[ ]*\{ ?"|[^\p{L}\p{N}]+$)/u;
+
+/**
+ * @param name what messages call the list
+ * @throws `list-invalid`
+ */
+export function readList(content: Uint8Array | string, name: string): ListedJob[] {
+  const redact = redactorFor(secretsIn(process.env, [], []));
+  const jobs = new Map<string, ListedJob>();
+  for (const item of itemsOf(decode(content, name), name)) {
+    const { line, title } = item;
+    if (jobs.size === MAX_JOBS) {
+      throw invalid(name, line, `is beyond the limit of ${MAX_JOBS} jobs`, SPLIT);
+    }
+    const text = textOf(item);
+    if (Buffer.byteLength(text) > MAX_JOB_BYTES) {
+      const problem = `begins a job of more than ${MAX_JOB_BYTES / 1024} KiB`;
+      throw invalid(name, line, problem, "Shorten it, or move its details to a file.");
+    }
+    if (redact(title) !== title) {
+      const hint = "Remove the secret, because the title is published as that of a commit.";
+      throw invalid(name, line, "has a title with a secret", hint);
+    }
+    // Such a line is skipped, and a private detail would be published in its place.
+    if (afterLines(text).some(({ lines, form }) => lines[0] === title && form !== "sentence")) {
+      const hint = "Give the job a title, and put the `After:` line among its details.";
+      throw invalid(name, line, "has an `After:` line in place of a title", hint);
+    }
+    const id = idOf(item);
+    const earlier = jobs.get(id);
+    if (earlier !== undefined) {
+      const hint = "Remove one of them, or give them different titles or issue numbers.";
+      throw invalid(name, line, `repeats the job ${id} of line ${earlier.line}`, hint);
+    }
+    jobs.set(id, { id, text, line });
+  }
+  return [...jobs.values()];
+}
+
+function decode(content: Uint8Array | string, name: string): string {
+  if (Buffer.byteLength(content) > MAX_LIST_BYTES) {
+    const message = `${name} is larger than ${MAX_LIST_BYTES / 1024 / 1024} MiB`;
+    throw new AgentqError("list-invalid", message, { hint: SPLIT });
+  }
+  const bytes = typeof content === "string" ? Buffer.from(content) : content;
+  const text = decodeSavedText(bytes).replace(/\r\n?/g, "\n").replace(/^\ufeff/gm, "");
+  const damage = text.search(isUtf8(bytes) ? /\0/ : /[\0\ufffd]/);
+  if (damage >= 0) {
+    throw invalid(name, lineAt(text, damage), "is not UTF-8 text", "Save the list as UTF-8.");
+  }
+  if (oneLine(text) !== "") return text;
+  throw new AgentqError("list-invalid", `${name} is empty`, {
+    hint: "Add a job to it, or check the command that wrote it.",
+  });
+}
+
+function itemsOf(text: string, name: string): Iterable<Item> {
+  if (beginsLikeJson(text)) return issuesIn(text, name);
+  const lines = text.trimEnd().split("\n", MAX_LINES + 1);
+  if (lines.length > MAX_LINES) {
+    throw invalid(name, lines.length, `is beyond the limit of ${MAX_LINES} lines`, SPLIT);
+  }
+  if (lines.some(hasBox)) return checklistItems(text, name);
+  return lines.map(oneLine).flatMap((title, index): Item[] => {
+    if (MARKUP.test(title)) {
+      const hint = "Write `- [ ] TITLE` for each job, or only one plain title on each line. " +
+        "JSON must begin the file.";
+      throw invalid(name, index + 1, "has markup, but the list has no checkbox", hint);
+    }
+    return title === "" ? [] : [{ line: index + 1, title, section: [], details: "" }];
+  });
+}
+
+/** The label keeps a heading such as "After launch" from reading as an `After:` line. */
+function textOf({ title, section, details }: Item): string {
+  const place = section.length === 0 ? "" : `Section: ${section.join(" > ")}`;
+  return [title, place, details.trimEnd()].filter((part) => part !== "").join("\n\n")
+    .toWellFormed();
+}
+
+/** Landings record these ids, so a change to them would run finished jobs again. */
+function idOf({ issue, title, section }: Item): string {
+  if (issue !== undefined && /^[a-z\d-]{1,42}$/.test(issue)) return `issue-${issue}`;
+  const path = issue === undefined ? [...section, title] : [`issue ${issue}`];
+  const words = path.at(-1)!.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase()
+    .match(/[a-z\d]+/g)?.join("-") ?? "job";
+  const slug = words.length <= 37 ? words : words.slice(0, 38).replace(/-[^-]*$|.$/, "");
+  return `${slug}-${hash("sha256", path.join("\n")).slice(0, 10)}`;
+}
