@@ -3,15 +3,14 @@
  * or an example in fenced code or a comment. Any other is refused, so that no work is dropped silently.
  */
 import MarkdownIt, { type Token } from "markdown-it";
-import { afterLines } from "../job/after-lines.ts";
-import { invalid, type Item, MAX_DEPTH, oneLine, tooDeep } from "./item.ts";
+import { invalid, isAfterLine, type Item, MAX_DEPTH, oneLine, tooDeep } from "./item.ts";
 
 /** Without its marks, text that is struck out would mean the opposite. */
 const inline = new MarkdownIt({ html: true }).disable("strikethrough");
 const blocks = new MarkdownIt({ html: true }).disable("inline");
 
-/** The start of a line or of a table's cell, with any bullet, number or other marks. */
-const LEAD = String.raw`(?:^(?:\s*[a-z][.)])?[^\p{L}\x60[]*|\|[ *-]{0,80})`;
+/** The start of a line or of a table's cell, or the end of a comment, and then any bullet, number or other marks. */
+const LEAD = String.raw`(?:^(?:\s*[a-z][.)])?[^\p{L}\x60[]*|(?:\||-->)[ *-]{0,80}(?!\[\]))`;
 const ANY_BOX = new RegExp(String.raw`${LEAD}(?:\[[\sx]{0,3}\](?!\()|[☐☑☒])`, "iu");
 const UNTICKED_BOX = new RegExp(String.raw`${LEAD}(?:\[\s{0,3}\](?!\()|☐)`, "iu");
 /** A box at the start of a list item. It captures the mark. A digit is a footnote, and no mark. */
@@ -32,6 +31,7 @@ export function checklistItems(text: string, name: string): Item[] {
   const items: Item[] = [];
   /** The lines that may hold a box. */
   const isRead = new Uint8Array(lines.length);
+  // Both are indexed by level, and have gaps.
   let headings: string[] = [];
   let parents: string[] = [];
   let jobEnd = 0;
@@ -68,7 +68,7 @@ export function checklistItems(text: string, name: string): Item[] {
     const below = dedent(lines.slice(paragraph!.map![0] + written.length, jobEnd));
     // The plain title lacks the targets of links, and the underscores of a name like __init__.
     const details = original === title ? below : `As written: ${original}\n\n${below}`;
-    const section = [...headings, ...parents].filter((words) => words !== "");
+    const section = [...headings, ...parents].filter(Boolean);
     items.push({ line: start + 1, title, section, details });
   }
   const stray = lines.findIndex((line, at) => !isRead[at] && UNTICKED_BOX.test(line));
@@ -87,7 +87,9 @@ function problemOf(mark: string, title: string, line: string): string | undefine
 
 /** A fence or a comment that is never closed is no example, because it swallows the rest of the list. */
 function isExample({ type, content, map }: Token): boolean {
-  if (type === "html_block") return /^\s*<!--/.test(content) && content.includes("-->");
+  if (type === "html_block") {
+    return /^\s*<!--/.test(content) && content.lastIndexOf("-->") > content.lastIndexOf("[");
+  }
   return type === "fence" && content.replace(/[^\n]$/, "\n").split("\n").length < map![1] - map![0];
 }
 
@@ -95,8 +97,7 @@ function isExample({ type, content, map }: Token): boolean {
 function titleLines(paragraph: string): string[] {
   const lines = paragraph.split("\n");
   const isDetail = (line: string): boolean =>
-    BULLET.test(line) || hasBox(line) ||
-    afterLines(line).some(({ form }) => form !== "sentence") || /^\W*after\W*:\W*$/i.test(line);
+    BULLET.test(line) || hasBox(line) || isAfterLine(line);
   const end = lines.findIndex((line, at) => at > 0 && isDetail(line));
   return end < 0 ? lines : lines.slice(0, end);
 }

@@ -1,5 +1,7 @@
 /** What the readers of each format share. */
+import { stripVTControlCharacters } from "node:util";
 import { AgentqError } from "../../errors.ts";
+import { afterLines } from "../job/after-lines.ts";
 
 export interface Item {
   readonly line: number;
@@ -29,4 +31,9 @@ export const lineAt = (text: string, offset: number): number =>
 
 /** One line, with the same characters however an editor spells its spaces and accents. */
 export const oneLine = (text: string): string =>
-  text.replace(/[\s\p{Cc}\u200b]+/gu, " ").trim().normalize("NFC").toWellFormed();
+  stripVTControlCharacters(text).replace(/[\s\p{Cc}\u200b]+/gu, " ").trim().normalize("NFC")
+    .toWellFormed();
+
+/** Whether the line has the label `After:`. Its ids may follow on the next line. */
+export const isAfterLine = (line: string): boolean =>
+  afterLines(`${line}\nid`).some(({ form }) => form !== "sentence");

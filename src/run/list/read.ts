@@ -6,10 +6,9 @@ import { hash } from "../../platform/hash.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { secretsIn } from "../../secrets/known-secrets.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
-import { afterLines } from "../job/after-lines.ts";
 import { checklistItems, hasBox } from "./checklist.ts";
 import { beginsLikeJson, issuesIn } from "./issues.ts";
-import { invalid, type Item, lineAt, oneLine } from "./item.ts";
+import { invalid, isAfterLine, type Item, lineAt, oneLine } from "./item.ts";
 
 export interface ListedJob {
   readonly id: string;
@@ -52,7 +51,7 @@ export function readList(content: Uint8Array | string, name: string): ListedJob[
       throw invalid(name, line, "has a title with a secret", hint);
     }
     // Such a line is skipped, and a private detail would be published in its place.
-    if (afterLines(text).some(({ lines, form }) => lines[0] === title && form !== "sentence")) {
+    if (isAfterLine(title)) {
       const hint = "Give the job a title, and put the `After:` line among its details.";
       throw invalid(name, line, "has an `After:` line in place of a title", hint);
     }
@@ -93,9 +92,11 @@ function itemsOf(text: string, name: string): Iterable<Item> {
   if (lines.some(hasBox)) return checklistItems(text, name);
   return lines.map(oneLine).flatMap((title, index): Item[] => {
     if (MARKUP.test(title)) {
+      const problem =
+        "looks like Markdown or JSON, but the list has no checkbox and does not begin as JSON";
       const hint = "Write `- [ ] TITLE` for each job, or only one plain title on each line. " +
-        "JSON must begin the file.";
-      throw invalid(name, index + 1, "has markup, but the list has no checkbox", hint);
+        "In an export, remove all that comes before the JSON.";
+      throw invalid(name, index + 1, problem, hint);
     }
     return title === "" ? [] : [{ line: index + 1, title, section: [], details: "" }];
   });
