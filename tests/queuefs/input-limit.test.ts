@@ -41,6 +41,17 @@ test("--lines warns if its argument names a file, and the hint replaces that job
   assert.deepEqual(await contents(), ["a", "b", "my jobs", "other"]);
 });
 
+test("--lines warns of checkboxes", async () => {
+  const { url } = await open("sqlite");
+  const args = [...CLI_ARGUMENTS, "queue", "enqueue", "q", "--lines", "--backend", url];
+  const stderrOf = (input) => spawnSync(CLI_PROGRAM, args, { input, encoding: "utf8" }).stderr;
+  assert.match(
+    stderrOf("# A\n- [ ] B\n"),
+    /have checkboxes[^]*`agentq run q --from FILE --backend /,
+  );
+  assert.equal(stderrOf("[docs] A\n- [x](b)\n"), "");
+});
+
 function enqueue(url, input, ...flags) {
   const words = ["queue", "enqueue", "q", "--json", "--backend", url, ...flags];
   const { stdout } = spawnSync(CLI_PROGRAM, [...CLI_ARGUMENTS, ...words], { input });

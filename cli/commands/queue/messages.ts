@@ -1,6 +1,7 @@
 /** `queue enqueue|dequeue|ack|requeue|fail|cancel|peek|messages`: commands on individual messages. */
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
+import { commandName } from "../../../src/advice/command.ts";
 import type { CancelledJob } from "../../../src/run/worker/cancel.ts";
 import { refuseStale } from "../../../src/queuefs/backends/shared.ts";
 import type { QueueBackend, Receipt, Settlement } from "../../../src/queuefs/contract.ts";
@@ -43,12 +44,29 @@ export const enqueue: Run = onQueue(async (backend, context, [name, given], flag
         `Then enqueue again with \`< ${shellWord(given)}\` in place of the file's name.`,
     );
   }
+  if (flags.lines === true && messages.some(({ data }) => hasCheckbox(data))) {
+    const { where, also } = placeOf(context, flags);
+    context.progress.warn(
+      "the lines have checkboxes, and each line became a job, even a heading or a ticked box",
+    );
+    context.progress.remedy(
+      `For one job per open box, cancel these, and run \`${commandName("run")} ${
+        shellWord(name!)
+      } --from FILE${where}\`${also} with your agent.`,
+    );
+  }
   if (flags.lines !== true) {
     context.print({ schema: "agentq.queue-enqueue/1", queue: name, id: ids[0] }, () => ids[0]!);
   } else if (context.json) {
     printLines(context, ids.map((id) => ({ schema: "agentq.queue-enqueue/1", queue: name, id })));
   } else context.print(null, () => ids.join("\n"));
 });
+
+const CHECKBOX = /^\s*(?:[-*+]|\d+[.)])\s+\[[\sxX]\](?!\()/;
+const decoder = new TextDecoder();
+
+const hasCheckbox = (line: Uint8Array): boolean =>
+  CHECKBOX.test(decoder.decode(line.subarray(0, 100)));
 
 /** A pipe counts too, because a shell turns `<(command)` into the name of one. */
 function namesFile(given: string | undefined): given is string {
