@@ -42,7 +42,7 @@ const READ: readonly [name: string, content: string, texts: string[]][] = [
   ["links and footnotes", "- [a](b)\n- [1] c\n- [ ] D", ["D"]],
   ["plain lines", "[docs] A\n\n  [1] B \n#7 fails", ["[docs] A", "[1] B", "#7 fails"]],
   ["an empty array in code", "- [x] Use `a || []`\n- [ ] B", ["B"]],
-  ["colour codes", "\x1b[32mA\x1b[0m", ["A"]],
+  ["colour codes", "- [ ] A\n\x1b[32m  - b\x1b[0m", ["A\n\n- b"]],
   ["an array", '[{"number":7,"title":"A\\nb","body":"- [ ] c\\r\\nd"}]', ["A b\n\n- [ ] c\nd"]],
   ["JSON lines", '{"title":"A","description":"b"}\n{"title":"C","body":null}', ["A\n\nb", "C"]],
   ["several pages", '[{"title":"A"}][]\n[{"title":"B"}]', ["A", "B"]],

@@ -1,6 +1,7 @@
 /** Turns a Markdown checklist, a tracker's JSON or plain lines into jobs. It does no I/O. */
 import { Buffer, isUtf8 } from "node:buffer";
 import process from "node:process";
+import { stripVTControlCharacters } from "node:util";
 import { AgentqError } from "../../errors.ts";
 import { hash } from "../../platform/hash.ts";
 import { decodeSavedText } from "../../platform/text.ts";
@@ -72,7 +73,10 @@ function decode(content: Uint8Array | string, name: string): string {
     throw new AgentqError("list-invalid", message, { hint: SPLIT });
   }
   const bytes = typeof content === "string" ? Buffer.from(content) : content;
-  const text = decodeSavedText(bytes).replace(/\r\n?/g, "\n").replace(/^\ufeff/gm, "");
+  const text = stripVTControlCharacters(decodeSavedText(bytes)).replace(/\r\n?/g, "\n").replace(
+    /^\ufeff/gm,
+    "",
+  );
   const damage = text.search(isUtf8(bytes) ? /\0/ : /[\0\ufffd]/);
   if (damage >= 0) {
     throw invalid(name, lineAt(text, damage), "is not UTF-8 text", "Save the list as UTF-8.");
