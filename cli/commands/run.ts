@@ -23,7 +23,11 @@ import { milliseconds, queuesOf, shortReason, warn, withBackend } from "./queue/
 import { placeOf } from "./queue/create-hint.ts";
 import { programOptions, workerOptions } from "./queue/work.ts";
 
-export async function run(context: Context, args: readonly string[], flags: Flags): Promise<number> {
+export async function run(
+  context: Context,
+  args: readonly string[],
+  flags: Flags,
+): Promise<number> {
   const [name, ...agent] = args;
   const queues = queuesOf(name!);
   const { signal } = context;

@@ -41,7 +41,9 @@ export function describeCounts(jobs: readonly JobReport[]): string {
 /** @param namesEarlier is false if the jobs that landed earlier were named when they were skipped */
 export function describeRun(jobs: readonly JobReport[], namesEarlier: boolean): string {
   const nameOf = namerOf(jobs);
-  const lines = jobs.filter(({ state, outcome }) => state !== "landed" || namesEarlier && outcome !== "landed")
+  const lines = jobs.filter(({ state, outcome }) =>
+    state !== "landed" || namesEarlier && outcome !== "landed"
+  )
     .flatMap((job) => describeJob(job, nameOf(job)));
   return [...lines.map(escapeLine), describeCounts(jobs)].join("\n");
 }

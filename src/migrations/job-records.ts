@@ -1,5 +1,6 @@
 /** The records of `run` in 0.18, which stored a job's state. They are read as the events that lead to that state. */
 import * as z from "zod/mini";
+import { hash } from "../platform/hash.ts";
 
 const maybeText = z.nullable(z.string());
 
@@ -75,13 +76,16 @@ export function eventsOfProgress(old: OldProgress): unknown[] {
   const add = (type: string, more: object = {}): void =>
     void events.push({ at: startedAt, type, ...more });
   const cause = ticket === null ? "job" : "refusal";
-  // A crashed start has stored no tree, and a commit will do.
-  const tree = stage === "running" && ticket === null ? old.base : old.startTree ?? old.base;
+  // A start that has not ended has stored no tree, and a commit will do.
+  const crashedAt = ticket === null ? old.base : "HEAD";
+  const tree = stage === "running" ? crashedAt : old.startTree ?? old.base;
+  /** That of a clone without edits. */
+  const digest = hash("sha256", JSON.stringify([old.base, [], []]));
   const round = { cause, ticket, tip: old.base, tree, briefing: old.briefing };
   function addStart(path: string, outcome: object | null, from = tree): void {
     add("cloned", { path });
     add("opened", { round: { ...round, tree: from } });
-    add("started", { digest: null });
+    add("started", { digest });
     if (outcome !== null) add("ended", { report: { outcome }, changed: true, newFiles });
   }
   const failure = { kind: "failed", reason: old.reason ?? "", publicReason: "", how: "certain" };
@@ -106,7 +110,7 @@ export function eventsOfProgress(old: OldProgress): unknown[] {
     add("adopted", { task: task ?? ending!.fate.task });
   }
   const { runs, repairs, hasBegun } = old;
-  add("carried", { runs, repairs, deaths: old.deaths + old.refunds, hasBegun });
+  add("carried", { runs, repairs, deaths: old.deaths + old.refunds, hasBegun, newFiles });
   add("released", { reason: old.reason, isAnswer: true });
   if (ending === null) return events;
   const { reason, command, landedAt, blocked } = ending.fate;

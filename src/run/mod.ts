@@ -117,7 +117,17 @@ async function prepare(
   const listed = options.list ? await enqueueList(queues, landing, options) : new Map();
   const seen = (await messagesOf(queues)).map((one) => ({ ...nameOf(one), token: one.token }));
   return {
-    ...{ ...queues, source, target, cache, clientOptions, landing, listed, drain, beganAt: Date.now() },
+    ...{
+      ...queues,
+      source,
+      target,
+      cache,
+      clientOptions,
+      landing,
+      listed,
+      drain,
+      beganAt: Date.now(),
+    },
     adapter: plainCommand(argv),
     options: { ...options, agent: how },
     waiting: createWaiting(queues, landing),

@@ -75,7 +75,7 @@ const STEPS = {
   "after a bad login": [[...begun, ...ran("login"), fault], null, {}, "start"],
   "after a limit": [[...begun, ...ran("limit"), out], null, {}, "start"],
   "after a stop with edits": [[...begun, ...ran("interrupted"), fault], null, {}, "start"],
-  "after a stop without": [[...begun, ...ran("interrupted", false), fault], null, {}, "begin"],
+  "after a stop without": [[...begun, ...ran("interrupted", false), fault], null, {}, "start"],
   "a block": [[...begun, ...ran("blocked"), fault], null, {}, "blocked"],
   "its answer": [
     [...begun, ...ran("blocked"), closed("blocked"), retried(true)],

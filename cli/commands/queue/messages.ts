@@ -2,16 +2,23 @@
 import { existsSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { commandName } from "../../../src/advice/command.ts";
-import type { CancelledJob } from "../../../src/run/worker/cancel.ts";
 import { refuseStale } from "../../../src/queuefs/backends/shared.ts";
-import type { QueueBackend, Receipt, Settlement } from "../../../src/queuefs/contract.ts";
+import type { Receipt, Settlement } from "../../../src/queuefs/contract.ts";
 import { quoted } from "../../../src/queuefs/names.ts";
 import { messageDocument } from "../../../src/queuefs/payload.ts";
-import { AgentqError, attempt } from "../../../src/errors.ts";
+import { AgentqError } from "../../../src/errors.ts";
 import { shellWord } from "../../../src/platform/process/shell-word.ts";
 import type { Context } from "../../context.ts";
 import type { CommandModule, Flags } from "../../args/spec.ts";
-import { deliverable, inputOf, milliseconds, onQueue, ownerOf, printLines } from "./common.ts";
+import {
+  deliverable,
+  inputOf,
+  milliseconds,
+  onQueue,
+  optionalState,
+  ownerOf,
+  printLines,
+} from "./common.ts";
 import { placeOf } from "./create-hint.ts";
 import { readLines, readMessage } from "./input-limit.ts";
 import { shortId } from "./short-id.ts";
@@ -138,16 +145,22 @@ export const fail: Run = onQueue(async (backend, context, [name, id], flags) => 
 export const cancel: Run = onQueue(async (backend, context, [name, id], flags) => {
   const running = flags.running === true;
   const removed: string[] = [];
-  // Only in an origin can another machine's job be known to have a task.
-  const before = backend.kind === "origin" ? await backend.messages(name!) : [];
+  const state = optionalState(context);
+  // A job of `agentq run` may have submitted already.
+  const mayHaveTask = state && (backend.kind === "origin" || existsSync(join(state, "jobs")));
+  const before = mayHaveTask ? (await backend.messages(name!)).filter((one) => one.id === id) : [];
   // The waiting message goes first, because it would start as soon as the running one is gone.
   if (await backend.cancel(name!, id!)) removed.push("pending");
   if (running && await backend.cancel(name!, id!, { running })) removed.push("processing");
-  const tokens = before.flatMap((one) =>
-    one.id === id && (running || one.state === "pending") ? one.token ?? [] : []
-  );
-  await withdrawTask(backend, context, { queue: name!, id: id!, tokens });
-  if (removed.length === 0) {
+  const job = {
+    queue: name!,
+    id: id!,
+    removed: before.filter((one) => removed.length > 0 && (running || one.state === "pending")),
+  };
+  const settings = { ...context.settings, signal: context.signal, state: state! };
+  const hasWithdrawn = mayHaveTask &&
+    await (await import("../../../src/run/worker/cancel.ts")).withdrawJob(backend, job, settings);
+  if (removed.length === 0 && !hasWithdrawn) {
     const { where, also } = placeOf(context, flags);
     const stop = running ? "" : "If it is being processed, add --running to stop its job. ";
     throw new AgentqError(
@@ -172,19 +185,6 @@ export const cancel: Run = onQueue(async (backend, context, [name, id], flags) =
   }
   context.print({ schema: "agentq.queue-cancel/1", queue: name, id, removed }, () => id!);
 });
-
-/** A job of `agentq run` may have submitted already. */
-async function withdrawTask(
-  backend: QueueBackend,
-  context: Context,
-  job: CancelledJob,
-): Promise<void> {
-  // A queue's backend needs no state directory.
-  const state = attempt(() => context.stateDirectory);
-  if (state === undefined || job.tokens.length === 0 && !existsSync(join(state, "jobs"))) return;
-  const { withdrawJob } = await import("../../../src/run/worker/cancel.ts");
-  await withdrawJob(backend, job, { ...context.settings, signal: context.signal, state });
-}
 
 function delayOf(flags: Flags): number {
   const delayMs = milliseconds(flags, "delay") ?? 0;

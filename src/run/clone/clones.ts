@@ -2,6 +2,7 @@
 import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import type { Flags } from "../../advice/command.ts";
+import type { ConfigEntry } from "../../git/config/config-file.ts";
 import { noPushSetting } from "../../git/config/no-push.ts";
 import { namesIn, readIfPresent } from "../../git/files.ts";
 import { LENDER_FILE } from "../../git/repository/borrowed-login.ts";
@@ -68,13 +69,15 @@ export const isFree = (clone: string): boolean =>
 /** The flags that lead a suggested command to a job's clone. */
 export const flagsFor = (clone: string): Flags => ({ repo: clone, remote: null });
 
+const ownHooks = (gitDir: string): ConfigEntry => ({
+  key: "core.hooksPath",
+  value: hooksOfRun(gitDir),
+});
+
 /** How `run` opens a job's clone for its own calls. */
 export const placeOf = (source: Source, clone: string): Place => ({
   directory: clone,
-  settings: [...source.login, CALL_OF_RUN, {
-    key: "core.hooksPath",
-    value: hooksOfRun(join(clone, ".git")),
-  }],
+  settings: [...source.login, CALL_OF_RUN, ownHooks(join(clone, ".git"))],
 });
 
 export function inClone<T>(directory: string, read: (clone: Repository) => T): T {
@@ -134,7 +137,12 @@ export function protectClone(
   ];
   writingTo(gitDir, () => {
     writeHooks(gitDir, source, job);
-    fs.writeFileSync(join(gitDir, INCLUDED_FILE), [...settings, NO_PUSH].map(configText).join(""));
+    // Git would pass over `.git/hooks`. Without that setting we set none, because `pre-commit install` refuses it.
+    const hooks = source.config.get("core.hooksPath") === null ? [] : [ownHooks(gitDir)];
+    fs.writeFileSync(
+      join(gitDir, INCLUDED_FILE),
+      [...settings, ...hooks, NO_PUSH].map(configText).join(""),
+    );
     // The commands that a summary suggests run without the environment of `run`.
     if (caller) fs.writeFileSync(join(gitDir, LENDER_FILE), caller.gitDir);
     fs.mkdirSync(join(gitDir, "info"), { recursive: true });

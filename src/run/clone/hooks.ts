@@ -92,7 +92,7 @@ ${body}) || exit
   fs.writeFileSync(join(folder, name), script, { mode: 0o755 });
 }
 
-/** The folder of the hooks for the calls that `run` makes itself. No stored setting leads to it. */
+/** The folder of the hooks for the calls that `run` makes itself. */
 export const hooksOfRun = (gitDir: string): string => join(gitDir, "agentq-hooks");
 
 export function writeHooks(gitDir: string, source: Source, job: Stamped): void {

@@ -35,8 +35,9 @@ async function patchOf(clone: string, from: Oid): Promise<Buffer> {
       cautious: true,
       onBlob: (blob) => unstored.set(blob.oid, blob),
     });
-    const { type, data } = objects.read(from);
-    const tree = type === "commit" ? parseCommit(data, from).tree : from;
+    const oid = from === "HEAD" ? headTree(repository) : from;
+    const { type, data } = objects.read(oid);
+    const tree = type === "commit" ? parseCommit(data, oid).tree : oid;
     const before = expandTree(objects, tree).leaves;
     const parts: Uint8Array[] = [];
     await diffFiles(repository, { objects, before, after, unstored, patchesOnlyText: true }, {

@@ -26,9 +26,12 @@ import { type Client, createClient } from "../../landing/client/commands/mod.ts"
 import { currentDirectory } from "../../platform/fs/directory.ts";
 import { hash } from "../../platform/hash.ts";
 
-/** Who commits, what may be committed and in which form, and how ssh is called. */
+/**
+ * Who commits, what may be committed, and how ssh is called. A clone is checked out without filters, and only that of
+ * Git LFS leaves such a file unharmed.
+ */
 const SETTINGS =
-  /^((user|author|committer|gpg|hook|filter)\.|commit\.gpgsign$|core\.(sshcommand|askpass|excludesfile)$)/;
+  /^((user|author|committer|gpg|hook|filter\.lfs)\.|commit\.gpgsign$|core\.(sshcommand|askpass|excludesfile)$)/;
 
 export interface Source {
   /** It has no password. */

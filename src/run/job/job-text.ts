@@ -47,7 +47,11 @@ const asTitle = (line: string): string =>
   withoutOrders(line.replace(/\p{Cc}/gu, " ").trim().slice(0, MAX_TITLE).toWellFormed());
 
 /** The title of a job that no worker has read. `ids` are those that an `After:` line may name. */
-export function titleOfText(id: string, data: Uint8Array, ids?: ReadonlySet<string>): string | null {
+export function titleOfText(
+  id: string,
+  data: Uint8Array,
+  ids?: ReadonlySet<string>,
+): string | null {
   const text = new TextDecoder().decode(data);
   const skipped = afterLines(text)
     .filter(({ form, words }) => form === "exact" || words.every((word) => ids?.has(word)));

@@ -51,13 +51,19 @@ done <"$1"
 [ -n "$message" ] || exit 0
 printf %s "$message" >"$1"
 git interpret-trailers --in-place --no-divider --where end --if-exists add --if-missing add \\
-  ${trailersOf(job).map((line) => `--trailer ${shellWord(line)}`).join(" ")} "$1" 2>/dev/null && exit
+  ${
+    trailersOf(job).map((line) => `--trailer ${shellWord(line)}`).join(" ")
+  } "$1" 2>/dev/null && exit
 [ $place = trailers ] || echo >>"$1"
 printf '%s\\n' ${trailersOf(job).map(shellWord).join(" ")} >>"$1"
 `;
 
 /** A repair may have replaced the task's message, and a purge removes it. Then its commits still have the trailers. */
-async function valuesOf(landing: Landing, task: TaskStatusDocument, name: string): Promise<string[]> {
+async function valuesOf(
+  landing: Landing,
+  task: TaskStatusDocument,
+  name: string,
+): Promise<string[]> {
   const valuesIn = (message: string): string[] =>
     [...message.matchAll(new RegExp(`^${name}: (\\w+)$`, "gm"))].map(([, value]) => value!);
   if (valuesIn(task.message).length > 0) return valuesIn(task.message);

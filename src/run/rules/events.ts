@@ -105,7 +105,13 @@ export const eventSchema = z.discriminatedUnion("type", [
   /** The dead letter has been retried or pruned. */
   event("answered", {}),
   /** The counts of a record that kept no events. */
-  event("carried", { runs: z.int(), repairs: z.int(), deaths: z.int(), hasBegun: z.boolean() }),
+  event("carried", {
+    runs: z.int(),
+    repairs: z.int(),
+    deaths: z.int(),
+    hasBegun: z.boolean(),
+    newFiles: z.array(text),
+  }),
 ]);
 
 export type Outcome = z.infer<typeof outcome>;

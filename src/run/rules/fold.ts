@@ -98,12 +98,7 @@ function afterEnd(job: Job, end: Extract<Event, { type: "ended" }>): Partial<Job
   const { report, changed, newFiles } = end;
   const { outcome, message = job.message, costUsd } = report;
   const editsFrom = job.editsFrom ?? (changed ? job.round?.tree ?? null : null);
-  const hasNothingToKeep = editsFrom === null && job.round?.cause === "job" && !job.pause &&
-    !job.stop;
-  // Such a job may go on much later, and then it begins at the new tip.
-  const work = (outcome.kind === "interrupted" || outcome.kind === "login") && hasNothingToKeep
-    ? "none"
-    : WORK_AFTER[outcome.kind];
+  const work = WORK_AFTER[outcome.kind];
   // After a pause, the agent still has to hear its own question.
   const pause = outcome.kind !== "blocked" && job.pause?.kind === "blocked" ? job.pause : outcome;
   return {
@@ -188,8 +183,8 @@ function changeOf(job: Job, event: Event): Partial<Job> {
     case "answered":
       return { isAnswered: true };
     case "carried": {
-      const { runs, repairs, deaths, hasBegun } = event;
-      return { runs, repairs, deaths, hasBegun };
+      const { runs, repairs, deaths, hasBegun, newFiles } = event;
+      return { runs, repairs, deaths, hasBegun, newFiles };
     }
   }
 }

@@ -114,7 +114,7 @@ function stageOf({ work, round, stop, task }: Job): View["stage"] {
 export function viewOf(job: Job, place: Place, task: Task | null | undefined, since = 0): View {
   const open = (state: State, stage: View["stage"]): View => ({
     ...{ state, stage, outcome: "unfinished", command: null },
-    reason: state === "waiting" ? job.waitsFor : null,
+    reason: stage === "waiting" ? job.waitsFor : null,
   });
   switch (place) {
     case "pending":

@@ -20,7 +20,8 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
   const isRunning = place === "here" && job.work === "running";
   return {
     ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
-    title: record?.title ?? entry.listed ?? (entry.data ? titleOfText(id, entry.data, ids) : task?.title ?? null),
+    title: record?.title ?? entry.listed ??
+      (entry.data ? titleOfText(id, entry.data, ids) : task?.title ?? null),
     command: view.command ?? (isOfTask ? spell("show", { key: id }) : null),
     clone: job.clone ?? job.earlier?.clone ?? null,
     failed: letter?.failedId ?? null,

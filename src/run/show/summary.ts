@@ -52,7 +52,10 @@ export async function summarize(run: Run): Promise<RunDocument> {
     place === "gone" && !(record?.job.ending && isLanded(record.job.ending)) &&
     !(task && hasLanded(task))
   );
-  const since = unsure.reduce((time, { record }) => Math.min(time, record?.startedAt ?? time), beganAt);
+  const since = unsure.reduce(
+    (time, { record }) => Math.min(time, record?.startedAt ?? time),
+    beganAt,
+  );
   await addTasks(run.landing, unsure, since).catch((error) => {
     if (unsure.some(hasVanished)) throw error;
   });

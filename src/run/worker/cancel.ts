@@ -3,8 +3,9 @@ import process from "node:process";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
+import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { systemClock } from "../../platform/clock.ts";
-import type { QueueBackend } from "../../queuefs/contract.ts";
+import type { QueueBackend, UnackedMessage } from "../../queuefs/contract.ts";
 import { endProcesses, MARK } from "../agent/processes.ts";
 import { isFree } from "../clone/clones.ts";
 import { withLanding } from "../job/landing.ts";
@@ -12,7 +13,7 @@ import { withdraw } from "../job/withdrawal.ts";
 import { NEW_JOB } from "../rules/fold.ts";
 import { hasLanded } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
-import { type JobRecord, nameOf, recordsOfQueues, reread } from "./records.ts";
+import { type JobRecord, nameOf, recordsOfQueues, reread, type Target } from "./records.ts";
 
 const POLL_MS = 50;
 const RETRY_MS = 2000;
@@ -21,12 +22,11 @@ const PATIENCE_MS = 60_000;
 export interface CancelledJob {
   readonly queue: string;
   readonly id: string;
-  /** Those of the removed messages, if other machines may have worked on them. */
-  readonly tokens: readonly string[];
+  readonly removed: readonly UnackedMessage[];
 }
 
 type Settings = ClientOptions & { readonly state: string };
-type Known = Pick<JobRecord, "id" | "token" | "job" | "target">;
+type Known = Pick<JobRecord, "id" | "token" | "job"> & { target?: Partial<Target> | undefined };
 
 /** Ends the job's agent, which could submit by itself, and lets a submit of its worker come to an end. */
 async function settled(record: JobRecord, signal: AbortSignal | undefined): Promise<JobRecord> {
@@ -44,54 +44,67 @@ async function settled(record: JobRecord, signal: AbortSignal | undefined): Prom
 }
 
 /** The message is gone already, so this outlasts a short outage. */
-async function hasLandedFirst(settings: Settings, job: Known, url?: string): Promise<boolean> {
+async function withdrawTask(settings: Settings, job: Known): Promise<TaskStatusDocument | null> {
   for (const end = systemClock.monotonic() + PATIENCE_MS;;) {
     try {
-      const task = await withLanding(
+      return await withLanding(
         settings,
-        job.target ?? (url ? { url } : {}),
+        job.target ?? {},
         (landing) => withdraw(landing, settings.state, job, "cancelled"),
       );
-      return task !== null && hasLanded(task);
     } catch (error) {
-      const isBrief = isAgentqError(error) && (error.retryable || error.code === "io-error");
-      if (!isBrief || systemClock.monotonic() > end) throw error;
+      if (!isAgentqError(error)) throw error;
+      if (!error.retryable && error.code !== "io-error" || systemClock.monotonic() > end) {
+        const message = `job ${job.id} has left its queue, but may still land: ${error.message}`;
+        const hint = `${error.hint} Then repeat this command.`;
+        throw new AgentqError(error.code, message, { cause: error, hint });
+      }
       await systemClock.sleep(RETRY_MS, settings.signal);
     }
   }
 }
 
+const tooLate = ({ queue, id }: CancelledJob, branch: string | undefined): AgentqError =>
+  new AgentqError("job-landed", `job ${id} has landed already`, {
+    hint: `To undo it, run ${spell("revert", { key: id, branch })}`,
+    details: { queue, id },
+  });
+
 /**
- * Withdraws the task of each job with this id that has left its queue. It contacts the origin only if a record shows
- * a start, or for `tokens`.
+ * Withdraws the tasks of the removed messages. It contacts the origin only if a record shows a start, or if the queue
+ * is kept there. If nothing was removed, it finishes an earlier cancel, and returns whether there was one.
  * @throws `job-landed`
  */
 export async function withdrawJob(
   backend: QueueBackend,
-  { queue, id, tokens }: CancelledJob,
+  cancelled: CancelledJob,
   settings: Settings,
-): Promise<void> {
+): Promise<boolean> {
+  const { queue, id, removed } = cancelled;
   const all = recordsOfQueues(settings.state, backend, [queue]).filter((one) => one.id === id);
-  if (all.length + tokens.length === 0) return;
-  const messages = (await backend.messages(queue)).filter((one) => one.id === id);
-  const names = messages.map((message) => nameOf({ ...message, queue }).name);
-  const own = all.filter(({ name, job: { runs, task, ending } }) =>
-    !names.includes(name) && (runs > 0 || task !== null) &&
-    (ending === null || ending.kind === "approval" || tokens.includes(name))
+  const names = removed.map((message) => nameOf({ ...message, queue }).name);
+  const last = all.at(-1);
+  if (removed.length === 0) {
+    if (!last || (await backend.messages(queue)).some((one) => one.id === id)) return false;
+    if (last.job.ending && isLanded(last.job.ending)) throw tooLate(cancelled, last.target?.branch);
+    if (last.job.ending !== null) return false;
+    names.push(last.name);
+  }
+  const begun = all.filter(({ name, job }) =>
+    names.includes(name) && (job.runs > 0 || job.task !== null)
   );
-  const jobs: Known[] = [
-    ...await Promise.all(own.map((record) => settled(record, settings.signal))),
-    ...tokens.filter((token) => !own.some((record) => record.token === token))
-      .map((token) => ({ id, token, job: NEW_JOB, target: all.at(-1)?.target })),
-  ];
-  const url = backend.kind === "origin" ? backend.label.slice("origin:".length) : undefined;
-  const { ending } = all.at(-1)?.job ?? NEW_JOB;
-  let isLate = jobs.length === 0 && messages.length === 0 && ending !== null && isLanded(ending);
-  for (const job of jobs) isLate = await hasLandedFirst(settings, job, url) || isLate;
-  if (!isLate) return;
-  const branch = all.at(-1)?.target?.branch;
-  throw new AgentqError("job-landed", `job ${id} has landed already`, {
-    hint: `To undo it, run ${spell("revert", { key: id, branch })}`,
-    details: { queue, id },
-  });
+  const jobs: Known[] = await Promise.all(begun.map((record) => settled(record, settings.signal)));
+  for (const { token } of backend.kind === "origin" ? removed : []) {
+    if (token === undefined || begun.some((record) => record.token === token)) continue;
+    jobs.push({
+      id,
+      token,
+      job: NEW_JOB,
+      target: last?.target ?? { url: backend.label.slice("origin:".length) },
+    });
+  }
+  const tasks = await Promise.all(jobs.map((job) => withdrawTask(settings, job)));
+  const landed = tasks.find((task) => task !== null && hasLanded(task));
+  if (landed) throw tooLate(cancelled, landed.branch);
+  return jobs.length > 0;
 }

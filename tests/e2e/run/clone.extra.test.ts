@@ -26,15 +26,17 @@ scenario("the clone has the remote's host and proxy, and stores no password", as
   assert.equal(mark(world, "seen"), "https://git.example.com\nada:made-up@proxy.example.com\n");
 });
 
-scenario("the caller's filter cleans a job's file, and the message file stays out", async () => {
-  const world = await night("echo private > notes.txt; echo 'Add notes' > .agentq-message");
-  git(world.ada.dir, "config", "filter.strip.clean", "/bin/sed s/private/public/");
-  write(world.ada.dir, ".git/info/attributes", "*.txt filter=strip\n");
-  await world.enqueue("a");
-  await world.run();
-  assert.deepEqual(world.files(), ["agentq.json", "list", "notes.txt"]);
-  assert.equal(world.show("notes.txt"), "public");
-});
+scenario(
+  "a file that needs the caller's filter does not land, and nor does the message",
+  async () => {
+    const world = await night("echo private > $id; echo 'Add notes' > .agentq-message");
+    git(world.ada.dir, "config", "filter.strip.clean", "/bin/sed s/private/public/");
+    write(world.ada.dir, ".git/info/attributes", "*.txt filter=strip\n");
+    for (const id of ["notes.txt", "plain"]) await world.enqueue(id);
+    assert.match((await world.run(1))["notes.txt"].reason, /filter/);
+    assert.deepEqual(world.files(), ["agentq.json", "list", "plain"]);
+  },
+);
 
 /** The job `own` submits by itself. */
 async function nightWithLfs() {

@@ -100,6 +100,36 @@ scenario("a cancel says that it came too late, and its hint undoes the job", asy
   assert.deepEqual(world.files(), ["agentq.json", "list"]);
 });
 
+scenario("a cancel leaves an earlier job with that id alone", async () => {
+  const world = await night("touch $id", { settings: { review: ["/risky"] } });
+  const cancel = (id) => run(world.ada, ["queue", "cancel", "night", id]);
+  for (const id of ["risky", "safe"]) await world.enqueue(id);
+  await world.run(1);
+  for (const id of ["risky", "safe"]) {
+    await world.enqueue(id);
+    assert.equal((await cancel(id)).status, 0);
+  }
+  assert.equal((await cancel("risky")).status, 2);
+  assert.equal((await runJson(world.ada, ["status", "--key", "risky"])).needs, "approval");
+});
+
+scenario("a cancel that cannot reach the origin says so, and can be repeated", async () => {
+  const gate = makeGate();
+  const world = await night(`touch work; agentq submit -m Own --no-wait; ${gate.shell}`);
+  await world.enqueue("a");
+  const worker = world.startRun();
+  await gate.reached();
+  worker.kill("SIGKILL");
+  await worker.done;
+  const cancel = () => run(world.ada, ["queue", "cancel", "night", "a", "--running"]);
+  fs.renameSync(world.origin.dir, `${world.origin.dir}-away`);
+  assert.match((await cancel()).stderr, /has left its queue, but may still land/);
+  fs.renameSync(`${world.origin.dir}-away`, world.origin.dir);
+  assert.equal((await cancel()).status, 0);
+  await run(world.ada, ["land"]);
+  assert.deepEqual(world.files(), ["agentq.json", "list"]);
+});
+
 scenario("a job that waits pushes nothing, and starts once its parent has landed", async () => {
   const gate = makeGate();
   const world = await night(`test $id = next || { ${gate.shell}; }; touch $id`);

@@ -19,23 +19,26 @@ function runList(world, list: string, who = world.ada, ...flags: string[]) {
 const otherMachine = ({ origin, marks }, env = {}) =>
   makeAgent(origin, { env: { MARKS: marks, ...env } });
 
-scenario("a list is run once, whichever machine repeats it and whoever chose the titles", async () => {
-  const world = await night(
-    `touch $id; case $text in Two*) agentq submit -m "My own words" --no-wait ;; esac`,
-  );
-  const list = "# Plan\n- [x] Done\n- [ ] One\n- [ ] Two\n";
-  const first = await runList(world, list);
-  assert.equal(first.stdout, "2 of 2 jobs landed\n", first.stderr);
-  assert.match(first.stderr, /^\S+: added: One\n\S+: added: Two$/m);
-  const second = await runList(world, `${list}- [ ] Three\n`, otherMachine(world), "--json");
-  assert.match(second.stderr, /: skipped, because it landed on \d{4}-.* UTC: Two$/m);
-  assert.deepEqual(second.json.jobs.map(({ title, outcome }) => `${title} ${outcome}`), [
-    "One landed-earlier",
-    "Two landed-earlier",
-    "Three landed",
-  ]);
-  assert.deepEqual([second.status, world.runs().length], [0, 3]);
-});
+scenario(
+  "a list is run once, whichever machine repeats it and whoever chose the titles",
+  async () => {
+    const world = await night(
+      `touch $id; case $text in Two*) agentq submit -m "My own words" --no-wait ;; esac`,
+    );
+    const list = "# Plan\n- [x] Done\n- [ ] One\n- [ ] Two\n";
+    const first = await runList(world, list);
+    assert.equal(first.stdout, "2 of 2 jobs landed\n", first.stderr);
+    assert.match(first.stderr, /^\S+: added: One\n\S+: added: Two$/m);
+    const second = await runList(world, `${list}- [ ] Three\n`, otherMachine(world), "--json");
+    assert.match(second.stderr, /: skipped, because it landed on \d{4}-.* UTC: Two$/m);
+    assert.deepEqual(second.json.jobs.map(({ title, outcome }) => `${title} ${outcome}`), [
+      "One landed-earlier",
+      "Two landed-earlier",
+      "Three landed",
+    ]);
+    assert.deepEqual([second.status, world.runs().length], [0, 3]);
+  },
+);
 
 scenario("a job that has not landed is skipped, and the run exits 1 each time", async () => {
   const world = await night("touch $id; test $id != issue-1 || exit 65", {
@@ -58,7 +61,10 @@ scenario("an id that belongs to another job is an error, and nothing is enqueued
   await runList(world, issues({ 1: "Fix the export" }));
   await runJson(world.ada, ["queue", "enqueue", "todo", "Waiting work", "--id", "issue-2"]);
   for (const [number, other] of [[1, "Fix the export"], [2, "Waiting work"]]) {
-    const { status, stderr } = await runList(world, issues({ 0: "New", [number]: "Something else" }));
+    const { status, stderr } = await runList(
+      world,
+      issues({ 0: "New", [number]: "Something else" }),
+    );
     assert.match(stderr, new RegExp(`"Something else".*issue-${number}.*"${other}"`));
     assert.equal(status, 2);
   }
