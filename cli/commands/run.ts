@@ -5,7 +5,9 @@ import process from "node:process";
 import { AgentqError } from "../../src/errors.ts";
 import { shellWord } from "../../src/platform/process/shell-word.ts";
 import {
+  type Agent,
   type JobReport,
+  type NamedAgent,
   type RunEvent,
   runJobs,
   type RunOptions,
@@ -34,17 +36,21 @@ export async function run(
   if (flags.status) return showStatus(context, queues, agent, flags);
   const list = flags.from === undefined ? undefined : await listFrom(context, String(flags.from));
   return await withBackend(context, flags, async (backend) => {
-    if (agent.length === 0) {
-      throw new AgentqError("usage", "name the agent to run: run QUEUE -- AGENT…");
+    if (agent.length === 0 && flags.agent === undefined) {
+      throw new AgentqError(
+        "usage",
+        "name the agent to run: run QUEUE --agent NAME, or run QUEUE -- AGENT…",
+      );
     }
     await warn(context, backend);
     const worker = workerOptions(context, flags);
-    const document = await runJobs(backend, queues, agent, {
+    const document = await runJobs(backend, queues, agentOf(flags, agent), {
       ...context.settings,
       signal,
       list,
       repairs: flags.repairs as number,
       maxRuns: flags["max-runs"] as number | undefined,
+      maxCost: maxCostOf(flags),
       graceMs: milliseconds(flags, "grace"),
       failOnDeadLetters: flags["fail-on-dead-letters"] === true,
       worker: {
@@ -81,6 +87,16 @@ async function listFrom({ signal }: Context, path: string): Promise<RunOptions["
     if ((size += chunk.length) > MAX_LIST_BYTES) break;
   }
   return readList(Buffer.concat(chunks), path === "-" ? "standard input" : path);
+}
+
+const agentOf = ({ agent }: Flags, words: readonly string[]): Agent =>
+  agent === undefined ? words : { program: agent as NamedAgent["program"], args: words };
+
+function maxCostOf(flags: Flags): number | undefined {
+  const text = flags["max-cost"] as string | undefined;
+  if (text === undefined) return undefined;
+  if (/^\d*\.?\d+$/.test(text) && Number(text) > 0) return Number(text);
+  throw new AgentqError("usage", "--max-cost takes a positive number of US dollars, such as 2.50");
 }
 
 async function showStatus(

@@ -6,11 +6,10 @@ import { type Context, createContext, repositoryOpener } from "../landing/client
 import { identityLine } from "../landing/clone/working-copy/identity.ts";
 import { absolutePath } from "../platform/fs/directory.ts";
 import { checkArgument } from "../queuefs/arguments.ts";
-import { commandHandler } from "../queuefs/command-handler.ts";
 import type { QueueBackend } from "../queuefs/contract.ts";
 import { checkQueueList } from "../queuefs/names.ts";
 import { startWorker, type Worker } from "../queuefs/worker.ts";
-import { plainCommand } from "./agent/adapter.ts";
+import { type Agent, chooseAdapter } from "./agent/choice.ts";
 import { openCache } from "./clone/cache.ts";
 import { cleanUp } from "./clone/cleanup.ts";
 import { clientIn, SILENT, sourceOf } from "./clone/source.ts";
@@ -27,12 +26,15 @@ import { createStarts } from "./worker/starts.ts";
 import { closeVanished } from "./worker/vanished.ts";
 import { createWaiting } from "./worker/waiting.ts";
 
+export type { Agent } from "./agent/choice.ts";
+export type { NamedAgent } from "./agent/programs/mod.ts";
 export type { JobReport, RunDocument } from "./show/schema.ts";
 export { runStatus, type RunStatusOptions } from "./show/status.ts";
 export type { RunEvent, RunOptions } from "./worker/options.ts";
 
 /**
  * Runs the program `agent` on each job of the queues, and lands its edits, as `agentq run` does.
+ * `agent` names a program that agentq knows, or is the words of any command.
  * A job that does not land is a part of the document, and no error.
  *
  * @example
@@ -41,7 +43,7 @@ export type { RunEvent, RunOptions } from "./worker/options.ts";
  *
  * const backend = await openBackend("sqlite:jobs.db");
  * const worker = { concurrency: 4, untilEmpty: true };
- * const { ok, jobs } = await runJobs(backend, "night", ["claude", "-p"], { repo: "/work/app", worker });
+ * const { ok, jobs } = await runJobs(backend, "night", { program: "claude" }, { repo: "/work/app", worker });
  * console.log(ok, jobs.length);
  * await backend.close();
  * ```
@@ -50,7 +52,7 @@ export type { RunEvent, RunOptions } from "./worker/options.ts";
 export async function runJobs(
   backend: QueueBackend,
   queue: string | readonly string[],
-  agent: readonly string[],
+  agent: Agent,
   options: RunOptions = {},
 ): Promise<RunDocument> {
   checkArgument("backend", backend);
@@ -87,16 +89,12 @@ export async function runJobs(
 async function prepare(
   context: Context,
   queues: Queues,
-  agent: readonly string[],
+  agent: Agent,
   options: RunOptions,
   draining: AbortController,
 ): Promise<Run> {
   const { signal } = context;
-  // The agent runs in its clone, but its path is the caller's.
-  const argv = agent.with(0, agent[0]!.includes("/") ? absolutePath(agent[0]!) : agent[0]!);
-  const { failStatus = 65, pauseStatus = 75 } = options.agent ?? {};
-  const how = { ...options.agent, failStatus, pauseStatus };
-  commandHandler(queues.queues[0]!, argv, how);
+  const { adapter, how } = chooseAdapter(queues.queues[0]!, agent, options);
   const origin = await context.origin();
   const { refs } = await origin.refs(["refs/heads/"], signal);
   const source = sourceOf(context);
@@ -117,18 +115,8 @@ async function prepare(
   const listed = options.list ? await enqueueList(queues, landing, options) : new Map();
   const seen = (await messagesOf(queues)).map((one) => ({ ...nameOf(one), token: one.token }));
   return {
-    ...{
-      ...queues,
-      source,
-      target,
-      cache,
-      clientOptions,
-      landing,
-      listed,
-      drain,
-      beganAt: Date.now(),
-    },
-    adapter: plainCommand(argv),
+    ...{ ...queues, adapter, source, target, cache, clientOptions, landing, listed, drain },
+    beganAt: Date.now(),
     options: { ...options, agent: how },
     waiting: createWaiting(queues, landing),
     night: nightBefore(recordsOf({ ...queues, source })),

@@ -90,9 +90,12 @@ export const isPermanent = (error: unknown): boolean =>
 export class ProgramFailure extends Error {
   /** Its exit status says that another attempt cannot help. */
   readonly isPermanent: boolean;
+  /** Null if a signal has ended it. */
+  readonly status: number | null;
 
-  constructor(message: string, isPermanent = false) {
+  constructor(message: string, isPermanent = false, status: number | null = null) {
     super(message);
+    this.status = status;
     this.isPermanent = isPermanent;
   }
 }

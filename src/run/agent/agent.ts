@@ -33,6 +33,8 @@ import type { JobRecord } from "../worker/records.ts";
 import type { Run } from "../worker/run.ts";
 import type { Source } from "../clone/source.ts";
 
+const MAX_SHOWN = 1500;
+
 /** A log may quote the whole job, and its folder is often in the caller's clone. */
 function ignoreLogs(directory: string): void {
   const file = join(directory, ".gitignore");
@@ -43,18 +45,32 @@ function ignoreLogs(directory: string): void {
   });
 }
 
-/** The secrets that an agent can find in its environment, its login and its local files. */
-function secretsOf({ caller, config }: Source, clone: string): string[] {
+/** The secrets that an agent can find in its environment, its login and its local files, and the paths of those. */
+function privateIn(
+  { caller, config }: Source,
+  clone: string,
+): { secrets: string[]; localFiles: string[] } {
   const known = attempt(() =>
     inClone(clone, (opened) => {
       const { oid } = opened.head();
       const { variables } = secretSettingsAt(opened.objects, [oid]);
       const { localFiles } = branchConfigAt(opened.objects, oid);
       const { files } = findLocalFiles(caller, localFiles ?? []);
-      return { variables, local: secretsOfFiles(files, variables) };
+      return { variables, files, local: secretsOfFiles(files, variables) };
     })
   );
-  return [...secretsIn(process.env, config.entries(), known?.variables), ...known?.local ?? []];
+  return {
+    secrets: [...secretsIn(process.env, config.entries(), known?.variables), ...known?.local ?? []],
+    localFiles: known?.files.map(({ path }) => path) ?? [],
+  };
+}
+
+/** They are the branch's, so that a job cannot allow itself a command. */
+function checksOf({ options }: Run, { job }: JobRecord): string[] {
+  const config = attempt(() =>
+    inClone(job.clone!, ({ objects }) => branchConfigAt(objects, job.tip))
+  );
+  return [...config?.verify ?? [], options.checks?.verifyCmd ?? ""].filter(Boolean);
 }
 
 function environmentOf(
@@ -112,19 +128,29 @@ export async function startAgent(
   const { agent, onProgress } = run.options;
   const { id, job } = record;
   const clone = job.clone!;
-  const secrets = secretsOf(run.source, clone);
+  const { secrets, localFiles } = privateIn(run.source, clone);
   const redact = redactorFor(secrets);
   const log = openLog(logPathOf(record), (error) => {
     onProgress?.({ kind: "warn", id, text: `its log is incomplete: ${failureReason(error)}` });
   });
+  let shown = "";
   const output = splitBlocks(redact, secrets, (block) => {
     const text = redact(block);
     log.write(text);
+    shown = (shown + text).slice(-MAX_SHOWN);
     onProgress?.({ kind: "output", id, text });
   });
-  const session = run.adapter.begin(output.add);
+  const env = environmentOf(run, id, clone);
+  const session = run.adapter.begin({
+    ...{ job, clone, env, checks: checksOf(run, record), localFiles, redact, show: output.add },
+    shown() {
+      output.flush();
+      return shown.trim().toWellFormed();
+    },
+  });
+  if ("outcome" in session) return session;
   const handler = commandHandler(context.queue!, session.argv, {
-    ...{ ...agent, cwd: clone, env: environmentOf(run, id, clone), redact },
+    ...{ ...agent, cwd: clone, env: { ...env, ...session.env }, redact },
     onOutput(chunk, from) {
       session.read(chunk, from);
       return agent?.onOutput?.(chunk, from);
@@ -135,12 +161,14 @@ export async function startAgent(
   takeBlockedText(clone);
   log.mark(`start ${job.runs}`);
   let [exit, ending]: [Outcome, string] = [{ kind: "done" }, "exit status 0"];
+  let status: number | null = 0;
   try {
     await handler({ ...message, data: new TextEncoder().encode(prompt) }, context);
   } catch (error) {
     [exit, ending] = [outcomeOf(error, context), failureReason(error, { isPublic: true })];
+    status = error instanceof ProgramFailure ? error.status : null;
   }
-  const report = session.end(exit);
+  const report = await session.end(exit, status);
   output.flush();
   log.mark(ending);
   await endProcesses(clone);

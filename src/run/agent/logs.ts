@@ -24,7 +24,7 @@ export const logPathOf = (
 ): string =>
   join(directory, "logs", `${id.replace(/[^\w-]/g, "_").slice(0, 40)}-${token}.${extension}`);
 
-function tailOf(path: string, bytes: number): string {
+export function tailOf(path: string, bytes: number): string {
   const fd = fs.openSync(path, "r");
   try {
     const buffer = new Uint8Array(bytes);

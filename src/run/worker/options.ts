@@ -40,7 +40,7 @@ export interface RunOptions extends Settings {
   /** Starts no further agent once its program has reported this cost, in US dollars. */
   readonly maxCost?: number | undefined;
   readonly worker?: Omit<WorkerOptions, "create" | "mayTake">;
-  /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. */
+  /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. They apply only to a plain command. */
   readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env" | "redact">;
   readonly checks?: CheckOptions;
   /** Also reports the dead letters that are older than this run. */
@@ -74,7 +74,10 @@ const runOptions = z.strictObject({
 });
 
 /** @throws `usage` */
-export function checkRun(agent: readonly string[], options: RunOptions): void {
-  validate(z.array(text).check(z.minLength(1)), agent, "agent");
+export function checkRun(agent: unknown, options: RunOptions): void {
+  const command = z.array(text).check(z.minLength(1));
+  const named = z.strictObject({ program: text, args: z.optional(z.array(text)) });
+  const isNamed = typeof agent === "object" && agent !== null && !Array.isArray(agent);
+  validate(isNamed ? named : command, agent, "agent");
   validate(runOptions, options, "options");
 }

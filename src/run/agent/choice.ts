@@ -1,0 +1,62 @@
+/** Chooses the adapter for the `agent` of `runJobs`. */
+import { AgentqError, isAgentqError } from "../../errors.ts";
+import { absolutePath, currentDirectory } from "../../platform/fs/directory.ts";
+import { commandHandler, type CommandHandlerOptions } from "../../queuefs/command-handler.ts";
+import { requireProgram } from "../../queuefs/command-program.ts";
+import { quoted } from "../../queuefs/names.ts";
+import type { RunOptions } from "../worker/options.ts";
+import { type Adapter, plainCommand } from "./adapter.ts";
+import { type NamedAgent, namedProgram, PROGRAMS } from "./programs/mod.ts";
+
+/** The words of a plain command, or a program that agentq knows. */
+export type Agent = readonly string[] | NamedAgent;
+
+function requireNamed(name: string): void {
+  if (!Object.hasOwn(PROGRAMS, name)) {
+    throw new AgentqError("usage", `agentq knows no agent program ${quoted(name)}`, {
+      hint: `Choose one of ${
+        Object.keys(PROGRAMS).join(", ")
+      }. For any other, leave out --agent, and put its command after --.`,
+    });
+  }
+  try {
+    requireProgram(name, currentDirectory());
+  } catch (error) {
+    if (!isAgentqError(error) || error.hint) throw error;
+    throw new AgentqError(error.code, error.message, {
+      hint: `Install ${name}, or add its folder to PATH.`,
+    });
+  }
+}
+
+/** @throws `usage`, `command-not-started` */
+export function chooseAdapter(
+  queue: string,
+  agent: Agent,
+  { maxCost, agent: given = {} }: RunOptions,
+): { adapter: Adapter; how: CommandHandlerOptions } {
+  const isNamed = "program" in agent;
+  if (isNamed) requireNamed(agent.program);
+  if (maxCost !== undefined && !(isNamed && PROGRAMS[agent.program].reportsCost)) {
+    const what = isNamed ? agent.program : "a plain command";
+    throw new AgentqError(
+      "usage",
+      `--max-cost cannot be enforced, because ${what} reports no cost`,
+      {
+        hint: "Use --agent claude, or limit the run with --max-runs.",
+      },
+    );
+  }
+  if (isNamed) {
+    // The program decides what its exit statuses mean.
+    const how = { ...given, failStatus: undefined, pauseStatus: undefined };
+    commandHandler(queue, [agent.program], how);
+    return { adapter: namedProgram(agent), how };
+  }
+  // The agent runs in its clone, but its path is the caller's.
+  const argv = agent.with(0, agent[0]!.includes("/") ? absolutePath(agent[0]!) : agent[0]!);
+  const { failStatus = 65, pauseStatus = 75 } = given;
+  const how = { ...given, failStatus, pauseStatus };
+  commandHandler(queue, argv, how);
+  return { adapter: plainCommand(argv), how };
+}
