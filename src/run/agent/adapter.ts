@@ -7,7 +7,7 @@ export type Environment = Readonly<Record<string, string | undefined>>;
 
 /** What an adapter gets for one start. */
 export interface Start {
-  readonly job: Pick<Job, "tip" | "round" | "isNewRound">;
+  readonly job: Pick<Job, "tip" | "round" | "pause" | "stop">;
   readonly clone: string;
   readonly env: Environment;
   /** The commands of the required checks. */

@@ -1,8 +1,7 @@
 /** Chooses the adapter for the `agent` of `runJobs`. */
-import { AgentqError, isAgentqError } from "../../errors.ts";
-import { absolutePath, currentDirectory } from "../../platform/fs/directory.ts";
+import { AgentqError } from "../../errors.ts";
+import { absolutePath } from "../../platform/fs/directory.ts";
 import { commandHandler, type CommandHandlerOptions } from "../../queuefs/command-handler.ts";
-import { requireProgram } from "../../queuefs/command-program.ts";
 import { quoted } from "../../queuefs/names.ts";
 import type { RunOptions } from "../worker/options.ts";
 import { type Adapter, plainCommand } from "./adapter.ts";
@@ -11,20 +10,12 @@ import { type NamedAgent, namedProgram, PROGRAMS } from "./programs/mod.ts";
 /** The words of a plain command, or a program that agentq knows. */
 export type Agent = readonly string[] | NamedAgent;
 
-function requireNamed(name: string): void {
+function requireKnown(name: string): void {
   if (!Object.hasOwn(PROGRAMS, name)) {
     throw new AgentqError("usage", `agentq knows no agent program ${quoted(name)}`, {
       hint: `Choose one of ${
         Object.keys(PROGRAMS).join(", ")
       }. For any other, leave out --agent, and put its command after --.`,
-    });
-  }
-  try {
-    requireProgram(name, currentDirectory());
-  } catch (error) {
-    if (!isAgentqError(error) || error.hint) throw error;
-    throw new AgentqError(error.code, error.message, {
-      hint: `Install ${name}, or add its folder to PATH.`,
     });
   }
 }
@@ -36,7 +27,7 @@ export function chooseAdapter(
   { maxCost, agent: given = {} }: RunOptions,
 ): { adapter: Adapter; how: CommandHandlerOptions } {
   const isNamed = "program" in agent;
-  if (isNamed) requireNamed(agent.program);
+  if (isNamed) requireKnown(agent.program);
   if (maxCost !== undefined && !(isNamed && PROGRAMS[agent.program].reportsCost)) {
     const what = isNamed ? agent.program : "a plain command";
     throw new AgentqError(

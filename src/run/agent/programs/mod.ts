@@ -19,8 +19,9 @@ export interface NamedAgent {
 
 export const PROGRAMS: Readonly<Record<NamedAgent["program"], Program>> = { claude, codex, gemini };
 
-/** The job has made no edits yet. */
-const isFresh = ({ job }: Start): boolean => job.isNewRound && job.round?.cause === "job";
+/** This is the first start in a new clone of the tip. */
+const isFresh = ({ job }: Start): boolean =>
+  job.round?.cause === "job" && job.pause === null && job.stop === null;
 
 function refusalOf(name: string, changed: readonly string[], { clone, redact }: Start): Report {
   const words =
