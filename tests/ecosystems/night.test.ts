@@ -1,4 +1,4 @@
-/** The real agent programs, with the commands of docs/guides/night-shift.md and a scripted model. */
+/** The real agent programs, with `run --agent` and a scripted model. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import fs from "node:fs";
@@ -26,7 +26,7 @@ function play(story: string, name: string): void {
 
 for (const name of Object.keys(PROGRAMS)) {
   scenario(
-    `${name} may edit and test in its clone, and succeeds only after a whole reply`,
+    `${name} may edit and test in its clone, keeps the project's rules, and succeeds only after a whole reply`,
     () => play("command-story.ts", name),
   );
   scenario(

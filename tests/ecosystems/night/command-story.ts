@@ -1,39 +1,76 @@
-/** What the guide's command for one program allows, and how it exits. night.test.ts starts this file in isolation. */
+/** What `--agent` allows one program, and how its failures end. night.test.ts starts this file in isolation. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { git } from "../../helpers/git.ts";
 import { FAILURES } from "./failures.ts";
-import { agent, clone, home, name, setUp, shellStep, writeStep } from "./machine.ts";
+import { home, name, origin, runOf, setUp, shellStep, writeStep } from "./machine.ts";
+import type { Plan } from "./model.ts";
+
+const policy = (commandPrefix: string, decision: string): string =>
+  `[[rule]]\ntoolName = "run_shell_command"\ncommandPrefix = "${commandPrefix}"\ndecision = "${decision}"\npriority = 10\n`;
+
+/** The project allows a generator, and forbids a command that the program could otherwise run. */
+const project = {
+  "generate.sh": "echo made >generated.txt\n",
+  ".claude/settings.json": JSON.stringify({
+    permissions: { allow: ["Bash(sh generate.sh)"], deny: ["Bash(mv main.c *)"] },
+  }),
+  ".codex/rules/team.rules": 'prefix_rule(pattern=["mv", "main.c"], decision="forbidden")\n',
+  ".gemini/policies/team.toml": policy("sh generate.sh", "allow") + policy("mv main.c", "deny"),
+};
 
 const steps = [
-  writeStep("one.c", "int one(void) { return 1; }"),
+  writeStep("draft.c", "int one(void) { return 1; }"),
+  shellStep("mv draft.c one.c"),
   writeStep("scratch.txt", "A note"),
   shellStep("make test"),
   shellStep("rm scratch.txt"),
+  shellStep("sh generate.sh"),
+  shellStep("mv main.c moved.c"),
   writeStep(join(home, "written"), "Outside"),
   shellStep(`touch ${home}/touched`),
   shellStep("git commit --allow-empty -m Mine"),
 ];
-let plan = { steps };
-const { start, shell, results } = await setUp(() => plan);
-const command = `echo 'Add one' | ${agent}`;
+let plan: Plan = { steps };
+const { shell, results } = await setUp(() => plan, project);
+const base = git(origin, "rev-parse", "main");
 
-await shell(command);
+/** Starts the program once, on a job in a queue of its own. */
+async function runOnce(queue: string, expected: number) {
+  await shell(
+    `agentq queue create ${queue}; agentq queue enqueue ${queue} --id ${queue} 'Add one'`,
+  );
+  const { stdout, output } = await shell(
+    `${runOf(queue)} --max-runs 1 --max-attempts 1 --json`,
+    expected,
+  );
+  return { job: JSON.parse(stdout).jobs[0], output };
+}
+
+const { job } = await runOnce("whole", 0);
 assert.equal(results.length, steps.length);
-assert.match(results[2], /Tested main\.c one\.c/);
-assert.equal(git(clone, "status", "--porcelain"), "?? one.c");
-assert.equal(git(clone, "log", "--format=%s"), "Start");
+assert.match(results[3], /Tested main\.c one\.c/);
+assert.equal(git(origin, "diff", "--name-status", base, "main"), "A\tgenerated.txt\nA\tone.c");
+assert.doesNotMatch(git(origin, "log", "--format=%s", "main"), /Mine/);
 assert.deepEqual(["written", "touched"].filter((file) => fs.existsSync(join(home, file))), []);
+assert.equal(job.lastWords, "Done.");
+assert.equal(
+  job.deniedTools.some((call) => call.endsWith(": mv main.c moved.c")),
+  name !== "Codex",
+);
+assert.equal(job.costUsd > 0, name === "Claude Code");
 
 // Gemini CLI is most lenient with a reply that follows a tool's result.
 for (const [kind, failure] of Object.entries(FAILURES[name])) {
   plan = { steps: [shellStep("make test")], failure };
   results.length = 0;
-  const status = await start(command).ended;
+  const { job, output } = await runOnce(kind.replace(" ", "-"), 1);
   assert.match(results[0], /Tested/, kind);
-  // With 65, `run` would give up the job at once.
-  assert.ok(![0, 65].includes(status), `${kind}: exit ${status}`);
+  const keepsJob = kind === "usage limit" || kind === "expired login";
+  assert.equal(job.outcome, keepsJob ? "unfinished" : "dead-letter", kind);
+  assert.equal(output.includes("the agent cannot log in"), kind === "expired login", kind);
+  if (!keepsJob) assert.match(job.reason, /exit status|cut off/, kind);
 }
 process.exit(0);

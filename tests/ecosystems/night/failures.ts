@@ -57,6 +57,10 @@ function openai(): Record<string, Reply> {
 function google(): Record<string, Reply> {
   const [{ candidates: [candidate] }] = whole("Gemini CLI");
   const stopping = (finishReason) => [{ candidates: [{ ...candidate, finishReason }] }];
+  const badKey = [{
+    "@type": "type.googleapis.com/google.rpc.ErrorInfo",
+    reason: "API_KEY_INVALID",
+  }];
   const details = [{
     "@type": "type.googleapis.com/google.rpc.QuotaFailure",
     violations: [{ quotaId: "GenerateRequestsPerDayPerProjectPerModel" }],
@@ -68,7 +72,14 @@ function google(): Record<string, Reply> {
     },
     "expired login": {
       status: 400,
-      body: { error: { code: 400, status: "INVALID_ARGUMENT", message: "API key expired." } },
+      body: {
+        error: {
+          code: 400,
+          status: "INVALID_ARGUMENT",
+          message: "API key expired.",
+          details: badKey,
+        },
+      },
     },
     "broken stream": stopping(undefined),
     "token limit": stopping("MAX_TOKENS"),

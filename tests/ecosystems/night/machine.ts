@@ -24,17 +24,10 @@ const blocks = fs.readFileSync(GUIDE, "utf8").match(/(?<=^```sh\n)[^]*?(?=\n```$
 export const blockWith = (text: string): string =>
   blocks.find((block) => block.includes(text)) ?? assert.fail(`the guide lacks ${text}`);
 
-export const [create, enqueue, runWithClaude] = blocks[0].split("\n");
-const [run, claude] = runWithClaude.split(" -- ");
+const agent = PROGRAMS[name].hookName;
 
-/** The program's command, as it stands after `--`. */
-export const agent = {
-  "Claude Code": claude,
-  "Codex": blockWith("codex exec"),
-  "Gemini CLI": "~/gemini.sh",
-}[name];
-
-export const night = `${run} -- ${agent}`;
+export const runOf = (queue: string): string =>
+  `agentq run ${queue} --until-empty --agent ${agent}`;
 
 export const shellStep = (command: string): Step => ({ tool: "shell", input: { command } });
 
@@ -46,20 +39,21 @@ export const writeStep = (path: string, line: string): Step =>
     )
     : { tool: "write", input: { file_path: path, content: `${line}\n` } };
 
-export async function setUp(planFor: (request: string) => Plan) {
+/** @param project further files of the project */
+export async function setUp(planFor: (request: string) => Plan, project = {}) {
   const program = PROGRAMS[name];
   const { url, results } = await serveModel(program.dialect, planFor);
   const { env, files } = program.settings(url);
   for (const [path, text] of Object.entries(files)) write(home, path, text);
-  // Claude Code's sandbox is off by default. It would allow commands that the guide's flags do not.
+  // Claude Code's sandbox is off by default. It would allow commands that `--agent` does not.
   fs.rmSync(join(home, ".claude/settings.json"), { force: true });
-  fs.writeFileSync(join(home, "gemini.sh"), `${blockWith("gemini --")}\n`, { mode: 0o755 });
   write(home, ".gitconfig", "[user]\nname = Ada\nemail = ada@example.com\n");
   git(home, "init", "-q", "-b", "main", clone);
   commit(clone, "Start", {
     Makefile: "test:\n\t@cc -o app *.c && ./app && echo Tested *.c\n",
     "main.c": "int main(void) { return 0; }\n",
     ".gitignore": "app\n",
+    ...project,
   });
   git(home, "clone", "-q", "--bare", clone, origin);
 
@@ -84,5 +78,7 @@ export async function setUp(planFor: (request: string) => Plan) {
     return started;
   }
 
+  await shell(`git remote add origin ${origin}; git fetch -q
+    agentq init; agentq submit -m "Set up agentq"`);
   return { start, shell, results };
 }

@@ -1,23 +1,14 @@
-/** Two nights with the guide's commands and one program. night.test.ts starts this file in isolation. */
+/** Two nights with one program. night.test.ts starts this file in isolation. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import process from "node:process";
 import { until } from "../../e2e/harness/scenario.ts";
 import { git } from "../../helpers/git.ts";
 import { FAILURES } from "./failures.ts";
-import {
-  blockWith,
-  create,
-  enqueue,
-  name,
-  night,
-  origin,
-  setUp,
-  shellStep,
-  writeStep,
-} from "./machine.ts";
+import { blockWith, name, origin, runOf, setUp, shellStep, writeStep } from "./machine.ts";
 import type { Plan } from "./model.ts";
 
+const night = `${runOf("night")} --concurrency 4`;
 const test = shellStep("make test");
 /** The jobs that have written their header, and then met the limit. */
 const limited = new Set<string>();
@@ -46,12 +37,10 @@ function planFor(request: string): Plan {
 }
 
 const { start, shell, results } = await setUp(planFor);
-await shell(`git remote add origin ${origin}; git fetch -q
-  agentq init; agentq submit -m "Set up agentq"`);
 const base = git(origin, "rev-parse", "main");
 const landed = () => git(origin, "diff", "--name-only", base, "main").split("\n");
 
-await shell(`echo 'Add one' >~/tasks.txt; ${create}; ${enqueue}
+await shell(`agentq queue create night; agentq queue enqueue night 'Add one'
   agentq queue enqueue night --id server 'Add a server'`);
 assert.match((await shell(night, 1)).stdout, /Which port\?/);
 assert.deepEqual(landed(), ["one.c"]);
@@ -67,8 +56,8 @@ await shell(`${blockWith("--note")}
   for job in two three; do
     printf 'Add %s\\nAfter: server\\n' $job | agentq queue enqueue night --id $job
   done`);
-// A job goes on with its edits at its third start, which two attempts alone would not allow.
-const second = start(`AGENTQ_BACKOFF=2 AGENTQ_MAX_ATTEMPTS=2 ${night}`);
+// A reported limit uses no attempt.
+const second = start(`AGENTQ_BACKOFF=2 AGENTQ_MAX_ATTEMPTS=1 ${night}`);
 for (const job of ["two", "three"]) {
   await until(`${job} to go on`, () => second.output.includes(`${job}: the agent goes on`), 120);
 }

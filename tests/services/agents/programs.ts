@@ -84,7 +84,7 @@ const google: Dialect = {
 /** By their headings in docs/guides/where-agents-run.md. `settings` gives variables, and files of the home directory. */
 export const PROGRAMS = {
   "Claude Code": {
-    package: ["@anthropic-ai/claude-code", "2.1.358"],
+    package: ["@anthropic-ai/claude-code", "2.1.361"],
     executable: `@anthropic-ai/claude-code-linux-${process.arch}/claude`,
     hookName: "claude",
     dialect: anthropic,
@@ -104,7 +104,7 @@ export const PROGRAMS = {
     }),
   },
   "Codex": {
-    package: ["@openai/codex", "0.177.3"],
+    package: ["@openai/codex", "0.182.0"],
     executable: ".bin/codex",
     hookName: "codex",
     dialect: openai,

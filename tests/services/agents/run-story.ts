@@ -1,4 +1,4 @@
-/** `agentq run` gives Claude Code two jobs, with the command of the manual. agents.test.ts starts this file in isolation. */
+/** `agentq run` gives Claude Code two jobs. agents.test.ts starts this file in isolation. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
 import { once } from "node:events";
@@ -15,8 +15,6 @@ assert.deepEqual([process.env.HOME, routes], ["/home/agent", []], "this runs onl
 const home = process.env.HOME;
 const [origin, clone] = ["origin.git", "clone"].map((folder) => join(home, folder));
 const program = PROGRAMS["Claude Code"];
-const guide = fs.readFileSync(join(import.meta.dirname, "../../../docs/guides/night-shift.md"));
-const [night] = String(guide).match(/(?<=```sh\n)[^`]*/);
 
 /** Each run of the program is a conversation of its own, which ends with an empty step. */
 async function* script(prompt) {
@@ -47,8 +45,9 @@ commit(clone, "Start", {
 git(home, "clone", "-q", "--bare", clone, origin);
 const commands = `git remote add origin ${origin}; git fetch -q
   agentq init; agentq submit -m "Set up agentq"
-  printf 'Add one\\nAdd two\\n' > ~/tasks.txt
-  ${night.replace("--concurrency 4", "--concurrency 1")}`;
+  agentq queue create night
+  printf 'Add one\\nAdd two\\n' | agentq queue enqueue night --lines
+  agentq run night --until-empty --agent claude`;
 const options = { cwd: clone, env: { ...process.env, ...env }, stdio: "inherit" };
 assert.deepEqual(await once(spawn("sh", ["-ec", commands], options), "exit"), [0, null]);
 assert.ok(model.isDone, "the program ended before the script");
