@@ -77,7 +77,8 @@ export const RUN_COMMAND: CommandSpec = {
   ],
   program: true,
   examples: [
-    "agentq run night --concurrency 4 --until-empty --agent claude",
+    "agentq run night --from TODO.md --agent claude --concurrency 4",
+    "agentq run night --until-empty -- ./my-agent.sh",
     "agentq run night --status",
   ],
   load: () => import("../commands/run.ts"),

@@ -1,10 +1,8 @@
 /** The real agent programs, with `run --agent` and a scripted model. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import fs from "node:fs";
 import { basename, join } from "node:path";
 import process from "node:process";
-import { test } from "node:test";
 import { binary } from "../e2e/harness/agent.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { installPackage } from "../helpers/npm-packages.ts";
@@ -34,11 +32,3 @@ for (const name of Object.keys(PROGRAMS)) {
     () => play("night-story.ts", name),
   );
 }
-
-test("the README's night has the commands of the guide", () => {
-  const [readme, guide] = ["README.md", "docs/guides/night-shift.md"].map((page) =>
-    fs.readFileSync(join(import.meta.dirname, "../..", page), "utf8")
-      .match(/^agentq queue create night\n[^`]*/m)[0]
-  );
-  assert.equal(readme.replace(/ +#.*/g, ""), guide.replace(" --concurrency 4", ""));
-});

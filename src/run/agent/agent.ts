@@ -66,7 +66,7 @@ function privateIn(
 }
 
 /** They are the branch's, so that a job cannot allow itself a command. */
-function checksOf({ options }: Run, { job }: JobRecord): string[] {
+export function checksOf({ options }: Run, { job }: JobRecord): string[] {
   const config = attempt(() =>
     inClone(job.clone!, ({ objects }) => branchConfigAt(objects, job.tip))
   );

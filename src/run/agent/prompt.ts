@@ -39,12 +39,17 @@ const afterStop = ({ kind, reason, detail }: Stop): string =>
   [`The change for this job could not be submitted: ${reason}`, detail, ADVICE[kind], "Repair it."]
     .filter(Boolean).join("\n");
 
+interface Situation extends Pick<Job, "round" | "stop" | "pause"> {
+  readonly hasPatch: boolean;
+  readonly checks?: readonly string[];
+}
+
 /**
  * The agent may be a script that reads the job as data. So what we add to every prompt comes last, in lines that are
  * comments to a shell and easy to drop. JSON gets none.
  */
 export function promptOf(
-  { round, stop, pause, hasPatch }: Pick<Job, "round" | "stop" | "pause"> & { hasPatch: boolean },
+  { round, stop, pause, hasPatch, checks = [] }: Situation,
   text: string,
   notes = "",
 ): string {
@@ -55,6 +60,7 @@ export function promptOf(
     ...pause ? afterPause(pause).split("\n") : [],
     ...hasPatch ? [EARLIER_EDITS] : [],
     ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
+    ...checks.map((check) => `Your change must pass this check: ${check.replaceAll("\n", "; ")}`),
     ...RULES,
   ].map((line) => `# agentq: ${line}\n`);
   return `${job}${job.endsWith("\n") ? "" : "\n"}\n${lines.join("")}`;

@@ -3,7 +3,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { isAgentqError } from "../../errors.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
-import { startAgent } from "../agent/agent.ts";
+import { checksOf, startAgent } from "../agent/agent.ts";
 import { provideDependencies } from "../agent/dependencies.ts";
 import { promptOf } from "../agent/prompt.ts";
 import { PATCH_FILE } from "../clone/clones.ts";
@@ -49,7 +49,11 @@ export async function start(
     await place.note({ type: "started", digest: before?.digest ?? null });
     reservation.use();
     const began = Date.now();
-    const prompt = promptOf({ ...job, hasPatch }, message.text(), notes);
+    const prompt = promptOf(
+      { ...job, hasPatch, checks: checksOf(run, record) },
+      message.text(),
+      notes,
+    );
     const asked = { ...context, attempt: attemptOf(facts) };
     const report = await startAgent(run, record, message, prompt, asked).catch(async (error) => {
       if (isAgentqError(error, "command-not-started", "current-directory-gone")) {

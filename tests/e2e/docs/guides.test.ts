@@ -214,6 +214,39 @@ projectStory(
   },
 );
 
+/** Stands in for Claude Code. */
+const claude = (script: string) =>
+  `cat > /dev/null; ${script}
+  echo '{"type": "result", "is_error": false, "total_cost_usd": 0, "permission_denials": []}'`;
+
+projectStory(
+  "a night closes the issues that have landed",
+  EITHER_WAY,
+  ["night-shift.md: Jobs from a tracker"],
+  async ({ ada, next }) => {
+    ada.install("claude", claude('case $AGENTQ_KEY in *1) touch "$AGENTQ_KEY" ;; esac'));
+    const exports = {
+      gh: [11, 12].map((number) => ({ number, title: `Issue ${number}`, body: "" })),
+      glab: [21, 22].map((iid) => ({
+        id: 900 + iid,
+        iid,
+        title: `Issue ${iid}`,
+        description: null,
+      })),
+    };
+    for (const [program, issues] of Object.entries(exports)) {
+      const list = `echo '${JSON.stringify(issues)}'`;
+      ada.install(program, `if [ $2 = list ]; then ${list}; else echo "${program} $*"; fi`);
+      const script = next();
+      for (const _evening of [1, 2]) {
+        assert.deepEqual((await ada(script)).match(/^\w+ issue close.*/gm), [
+          program === "gh" ? "gh issue close 11" : "glab issue close 21",
+        ]);
+      }
+    }
+  },
+);
+
 projectStory(
   "agents work through a night",
   WITHOUT_SETTINGS,
@@ -223,18 +256,17 @@ projectStory(
     "night-shift.md: In the morning",
   ],
   async ({ ada, origin, next, restOf }) => {
-    ada.install("claude", 'cat > /dev/null; echo done > "$AGENTQ_KEY.txt"');
+    ada.install("claude", claude('echo done > "$AGENTQ_KEY.txt"'));
     const night = next();
-    const [, tasks] = /--lines <(\S+)/.exec(night);
-    const run = night.split("\n").at(-1);
-    await ada(`echo 'Add login' > ${tasks}\n${night}`);
+    const run = night.replace("--from TODO.md", "--until-empty");
+    await ada(`echo '- [ ] Add login' > TODO.md\n${night}`);
     await ada(`${next()}\n${run}`);
     assert.equal(
       git(origin, "log", "--reverse", "--format=%s", "main"),
       "Start\nAdd login\nAdd the API\nAdd the page",
     );
 
-    ada.install("claude", "exit 65");
+    ada.install("claude", claude("echo 'Which port?' > .agentq-blocked"));
     await ada(`agentq queue enqueue night --id server 'Start a server'\n${run}`, 1);
     for (const block of restOf("night-shift.md: In the morning")) {
       assert.match(await ada(block), /server/);

@@ -45,9 +45,8 @@ commit(clone, "Start", {
 git(home, "clone", "-q", "--bare", clone, origin);
 const commands = `git remote add origin ${origin}; git fetch -q
   agentq init; agentq submit -m "Set up agentq"
-  agentq queue create night
-  printf 'Add one\\nAdd two\\n' | agentq queue enqueue night --lines
-  agentq run night --until-empty --agent claude`;
+  printf -- '- [ ] Add one\\n- [ ] Add two\\n' > TODO.md
+  agentq run night --from TODO.md --agent claude`;
 const options = { cwd: clone, env: { ...process.env, ...env }, stdio: "inherit" };
 assert.deepEqual(await once(spawn("sh", ["-ec", commands], options), "exit"), [0, null]);
 assert.ok(model.isDone, "the program ended before the script");
