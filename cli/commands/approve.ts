@@ -3,7 +3,7 @@ import { createInterface } from "node:readline";
 import { isatty } from "node:tty";
 import type { Review } from "../../src/landing/client/commands/mod.ts";
 import type { CommandModule } from "../args/spec.ts";
-import { command, exitOf, ticketOrTask } from "../client-command.ts";
+import { command, exitOf, targetOf, ticketOrTask } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
 import { short } from "../output/landing.ts";
 import { printPatch } from "./diff.ts";
@@ -17,11 +17,15 @@ export const { run }: CommandModule = command(
       print(null, () => "Approve it? [y/N]");
       return /^y(es)?$/i.test((await readLine(context.signal)).trim());
     }
-    const document = await client.approve(ticketOrTask(args[0]), {
-      ...options,
-      ...(!context.json && { onReview }),
-      onResult: (result) => print(result, (room) => describe(result, { room })),
-    });
+    const [target, rest] = targetOf(args[0], options);
+    const document = await client.approve(
+      typeof target === "object" ? target : ticketOrTask(args[0]),
+      {
+        ...rest,
+        ...(!context.json && { onReview }),
+        onResult: (result) => print(result, (room) => describe(result, { room })),
+      },
+    );
     return document.outcome === "queued" && flags["no-wait"] ? 0 : exitOf(document);
   },
   "no check output",

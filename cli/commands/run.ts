@@ -13,6 +13,7 @@ import {
   type RunOptions,
   runStatus,
 } from "../../src/run/mod.ts";
+import { actionsOf, retryCommand } from "../../src/run/show/actions.ts";
 import { inputChunks } from "../args/input.ts";
 import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
@@ -114,13 +115,14 @@ async function showStatus(
     { queue: queues[0] },
   );
   const jobs = withCommands(context, flags, result.jobs);
+  const { where } = placeOf(context, flags);
   const now = Date.now();
   context.print(
     { ...result, jobs },
     () =>
       id === undefined
         ? describeJobs(jobs, now, terminalColumns())
-        : jobs.map((job) => describeOneJob(job, now)).join("\n\n"),
+        : result.jobs.map((job) => describeOneJob(job, actionsOf(job, where), now)).join("\n\n"),
   );
   return 0;
 }
@@ -131,17 +133,11 @@ function withCommands(context: Context, flags: Flags, jobs: readonly JobReport[]
   return jobs.map((job) => ({ ...job, command: job.command ?? queueCommand(job, where) }));
 }
 
-function queueCommand(
-  { outcome, queue, id, failed, blocked }: JobReport,
-  where: string,
-): string | null {
-  if (outcome === "unfinished") return `agentq queue messages ${shellWord(queue)}${where}`;
-  if (outcome !== "dead-letter") return null;
-  const names = [queue, failed ?? id].map(shellWord).join(" ");
-  const note = blocked === null ? "" : " --note ANSWER";
-  return id.startsWith("-")
-    ? `agentq queue failed retry${where}${note} -- ${names}`
-    : `agentq queue failed retry${where} ${names}${note}`;
+function queueCommand(job: JobReport, where: string): string | null {
+  if (job.outcome === "unfinished") return `agentq queue messages ${shellWord(job.queue)}${where}`;
+  return job.outcome === "dead-letter"
+    ? retryCommand(job, where, job.blocked ? "ANSWER" : "")
+    : null;
 }
 
 /** Prints each new step of a job. A terminal also gets a line with the counts. */

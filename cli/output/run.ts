@@ -1,9 +1,11 @@
 /** The summary of `run`. */
-import { counted, formatDate, formatUsd } from "../../src/platform/format.ts";
+import { formatDate, formatUsd } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
-import { STATE_WORDS } from "../../src/run/rules/view.ts";
+import { STATE_WORDS } from "../../src/run/rules/state-words.ts";
+import { type Mark, MARK_WORDS } from "../../src/run/show/marks.ts";
 import { shortReason } from "../commands/queue/common.ts";
+import { describeStates } from "./job-states.ts";
 import { escapeLine } from "./escape.ts";
 
 function describeJob(job: JobReport, name: string): string[] {
@@ -27,15 +29,27 @@ export function namerOf(jobs: readonly JobReport[]): (job: JobReport) => string 
 }
 
 export function describeCounts(jobs: readonly JobReport[]): string {
-  const others = jobs.filter(({ state }) => state !== "landed");
-  const counts = [...groupBy(others, ({ state }) => state)].map(([state, { length }]) => {
-    const words = state === "needs-person" && length > 1 ? "need a person" : STATE_WORDS[state];
-    return `, ${length} ${state === "no-change" ? `with ${words}` : words}`;
-  });
+  const counts = [...groupBy(jobs, ({ state }) => state)].map((
+    [state, { length }],
+  ) => [state, length]);
   const costs = jobs.flatMap(({ costUsd }) => costUsd ?? []);
   const cost = costs.length > 0 ? `, for ${formatUsd(costs.reduce((a, b) => a + b))}` : "";
-  const landed = `${jobs.length - others.length} of ${counted(jobs.length, "job")} landed`;
-  return landed + counts.join("") + cost;
+  return describeStates(Object.fromEntries(counts)) + cost;
+}
+
+const MAX_MARKED = 10;
+
+export function describeMark({ kind, items }: Mark, limit: number = MAX_MARKED): string {
+  const more = items.length > limit ? `, and ${items.length - limit} more` : "";
+  return `${MARK_WORDS[kind]}: ${items.slice(0, limit).join(", ")}${more}`;
+}
+
+/** The marks of the jobs that have reached the branch, or still may. */
+export function describeMarks(jobs: readonly JobReport[]): string[] {
+  const nameOf = namerOf(jobs);
+  const lines = jobs.filter(({ state }) => state !== "removed")
+    .flatMap((job) => job.marks.map((mark) => `  ${nameOf(job)}: ${describeMark(mark)}`));
+  return lines.length === 0 ? [] : ["Worth a look:", ...lines];
 }
 
 /** @param namesEarlier is false if the jobs that landed earlier were named when they were skipped */
@@ -45,5 +59,6 @@ export function describeRun(jobs: readonly JobReport[], namesEarlier: boolean): 
     state !== "landed" || namesEarlier && outcome !== "landed"
   )
     .flatMap((job) => describeJob(job, nameOf(job)));
-  return [...lines.map(escapeLine), describeCounts(jobs)].join("\n");
+  const marks = describeMarks(jobs.filter(({ outcome }) => outcome !== "landed-earlier"));
+  return [...lines, ...marks, describeCounts(jobs)].map(escapeLine).join("\n");
 }

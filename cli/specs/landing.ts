@@ -189,8 +189,15 @@ export const LANDING_COMMANDS: readonly CommandSpec[] = [
     details:
       "This command is for people. It prints the patch and asks. It then queues exactly that commit as a new\n" +
       "ticket, and waits for its checks. Exit codes are as for submit.",
-    arguments: [TICKET],
+    arguments: [{ ...TICKET, required: false }],
     flags: [
+      {
+        name: "key",
+        kind: "text",
+        value: "JOB",
+        argvOnly: true,
+        description: "approve the task that was submitted with this key",
+      },
       { name: "yes", kind: "boolean", argvOnly: true, description: "approve without being asked" },
       ...SUBMIT_FLAGS.filter(({ name }) => name === "no-wait"),
       ...WAIT_FLAGS,

@@ -23,7 +23,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   "queuefs/sqlite-place.": "quick",
   "queuefs/store.": "quick",
   "queuefs/worker.": "quick",
-  "run/programs.": "quick",
+  "run/": "quick",
   "store/": "quick",
 
   // These need namespaces, ssh-keygen and gpg, or mounts.

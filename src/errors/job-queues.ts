@@ -13,7 +13,7 @@ export const JOB_QUEUE_ERRORS = {
   "payload-invalid": { hint: "Pass text without lone surrogates, or bytes." },
   "list-invalid": { hint: "Correct the list, then run the command again." },
   "message-not-found": { hint: "List the dead letters with `agentq queue failed ls NAME`." },
-  "job-landed": { hint: "The cancel came too late. Revert the job's task to undo it.", exit: 1 },
+  "job-landed": { hint: "Revert the job's task to undo it.", exit: 1 },
   "stale-delivery": {
     hint: "The message was already settled or recovered, so it was not changed. Dequeue again.",
     exit: 1,

@@ -7,7 +7,7 @@ import {
 } from "../landing/client/commands/mod.ts";
 
 export const readJobs: JobReader = async (context, branch, scope) =>
-  await (await import("./show/overview.ts")).jobRows(context, branch, scope);
+  await (await import("./show/overview.ts")).jobsOf(context, branch, scope);
 
 /**
  * Opens a client for the landing queue. It does not contact the origin yet.

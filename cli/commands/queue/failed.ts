@@ -5,7 +5,8 @@ import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import { isQueueName } from "../../../src/queuefs/names.ts";
 import { shownName } from "../../output/escape.ts";
 import type { CommandModule } from "../../args/spec.ts";
-import { milliseconds, onQueue, printLines, shortReason } from "./common.ts";
+import type { Context } from "../../context.ts";
+import { milliseconds, onQueue, optionalState, printLines, shortReason } from "./common.ts";
 
 type Run = CommandModule["run"];
 
@@ -58,7 +59,7 @@ export const retry: Run = onQueue(async (backend, context, [name, ...failedIds],
   const options = { note: flags.note as string | undefined };
   const { retried, left } = flags.all === true
     ? await retryAll(backend, name!, options, context.signal)
-    : { retried: await backend.failed.retry(name!, failedIds, options), left: [] };
+    : { retried: await retryNamed(backend, context, name!, failedIds, options), left: [] };
   for (const { failed, reason } of left) {
     context.progress.line(`${failed} was not retried: ${reason}`);
   }
@@ -67,6 +68,26 @@ export const retry: Run = onQueue(async (backend, context, [name, ...failedIds],
     () => retried.map(shownName).join("\n"),
   );
 });
+
+/** A single id may also name a job of `agentq run` that was reverted. */
+async function retryNamed(
+  backend: QueueBackend,
+  context: Context,
+  queue: string,
+  ids: readonly string[],
+  { note }: RetryOptions,
+): Promise<string[]> {
+  try {
+    return await backend.failed.retry(queue, ids, { note });
+  } catch (error) {
+    const state = optionalState(context);
+    if (!isAgentqError(error, "message-not-found") || ids.length > 1 || !state) throw error;
+    const { sendBack } = await import("../../../src/run/worker/send-back.ts");
+    const settings = { ...context.settings, signal: context.signal, state };
+    if (!await sendBack(backend, { queue, id: ids[0]!, note }, settings)) throw error;
+    return [...ids];
+  }
+}
 
 /**
  * Retries every dead letter that can be retried. If several share an id, only the oldest is retried, because one would

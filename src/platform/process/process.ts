@@ -42,6 +42,8 @@ export interface CommandOptions {
    * settles or the command ends.
    */
   readonly onOutput?: OnOutput;
+  /** Awaited when the command has exited by itself, before the rest of its group is killed. */
+  readonly onExit?: (() => Promise<void>) | undefined;
   /** Kills the session's other groups also after a normal exit, which costs a scan of /proc. */
   readonly endsSession?: boolean;
   /** Sets `wasSignalled` in the result, which costs a round trip to the watcher. */
@@ -241,6 +243,7 @@ export function runCommand(command: string, options: CommandOptions): Promise<Co
         wasSignalled: deadline !== null ||
           (await watcher.wasSignalled() ?? options.wrapper === undefined),
       };
+      if (deadline === null) await options.onExit?.().catch(() => {});
       // The rest of the group ends with the command, the watcher too.
       send("SIGKILL");
       endGuard();

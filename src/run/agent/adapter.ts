@@ -41,5 +41,10 @@ export interface Adapter {
 
 /** A plain command reports nothing but its exit status, so rules/limit.ts has to guess its usage limits. */
 export const plainCommand = (argv: readonly string[]): Adapter => ({
-  begin: ({ show }) => ({ argv, read: show, end: (outcome) => Promise.resolve({ outcome }) }),
+  begin: ({ show, shown }) => ({
+    ...{ argv, read: show },
+    // A failure has the output in its reason.
+    end: (outcome) =>
+      Promise.resolve({ outcome, ...!("reason" in outcome) && { summary: shown() } }),
+  }),
 });

@@ -28,12 +28,12 @@ import { blockedWith, takeBlockedText, takeText } from "./blocked.ts";
 import { activationIn } from "./environment.ts";
 import { inClone, MESSAGE_FILE } from "../clone/clones.ts";
 import { logPathOf, openLog } from "./logs.ts";
-import { endProcesses, MARK } from "./processes.ts";
+import { endProcesses, leftoversIn, MARK } from "./processes.ts";
 import type { JobRecord } from "../worker/records.ts";
 import type { Run } from "../worker/run.ts";
 import type { Source } from "../clone/source.ts";
 
-const MAX_SHOWN = 1500;
+const MAX_SHOWN = 8000;
 
 /** A log may quote the whole job, and its folder is often in the caller's clone. */
 function ignoreLogs(directory: string): void {
@@ -46,7 +46,7 @@ function ignoreLogs(directory: string): void {
 }
 
 /** The secrets that an agent can find in its environment, its login and its local files, and the paths of those. */
-function privateIn(
+export function privateIn(
   { caller, config }: Source,
   clone: string,
 ): { secrets: string[]; localFiles: string[] } {
@@ -149,8 +149,10 @@ export async function startAgent(
     },
   });
   if ("outcome" in session) return session;
+  let endedProcesses: string[] = [];
   const handler = commandHandler(context.queue!, session.argv, {
     ...{ ...agent, cwd: clone, env: { ...env, ...session.env }, redact },
+    onExit: async () => void (endedProcesses = await leftoversIn(clone)),
     onOutput(chunk, from) {
       session.read(chunk, from);
       return agent?.onOutput?.(chunk, from);
@@ -172,5 +174,5 @@ export async function startAgent(
   output.flush();
   log.mark(ending);
   await endProcesses(clone);
-  return withFiles(report, clone, redact);
+  return withFiles({ ...report, endedProcesses }, clone, redact);
 }

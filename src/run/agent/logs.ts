@@ -35,6 +35,14 @@ export function tailOf(path: string, bytes: number): string {
   }
 }
 
+/** Keeps the job's text, so that it can be sent back after a revert. The job does not depend on that. */
+export function saveText(job: Parameters<typeof logPathOf>[0], text: string): void {
+  quietly(() => {
+    fs.mkdirSync(dirname(logPathOf(job)), { recursive: true, mode: 0o700 });
+    fs.writeFileSync(logPathOf(job, "txt"), text, { mode: 0o600 });
+  });
+}
+
 export interface JobLog {
   write(text: string): void;
   /** Adds a line of our own, with the time. */

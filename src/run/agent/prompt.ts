@@ -89,5 +89,6 @@ export function afterRefusal(
     ...result && !UNINFORMATIVE.includes(result.reason) ? [reportOf(result)] : [],
     ...lines.length > 0 ? ["Resolve these conflicts with the branch:", ...lines] : [],
     "This directory has the change. Repair it.",
+    `Do not weaken, skip or delete a test to make it pass. If you think that a test is wrong, say why in ${BLOCKED_FILE}.`,
   ].join("\n");
 }

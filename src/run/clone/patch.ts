@@ -15,6 +15,7 @@ import { ignoredPaths } from "../../landing/checks/checkouts/ignored-paths.ts";
 import { collectChanges } from "../../landing/clone/working-copy/changes.ts";
 import { diffFiles } from "../../landing/clone/working-copy/diff.ts";
 import type { Content } from "../../landing/clone/working-copy/file-diff.ts";
+import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { openWorkingCopy } from "../../landing/clone/working-copy/state.ts";
 import { logPathOf } from "../agent/logs.ts";
 import type { JobRecord } from "../worker/records.ts";
@@ -24,7 +25,10 @@ import { inClone, PATCH_FILE } from "./clones.ts";
 const MAX_FILE_BYTES = 1024 * 1024;
 
 /** What the clone has changed since a tree or commit, committed or not. */
-async function patchOf(clone: string, from: Oid): Promise<Buffer> {
+export async function diffOfClone(
+  clone: string,
+  from: Oid,
+): Promise<{ files: DiffDocument["files"]; parts: Uint8Array[] }> {
   const repository = openRepository(clone);
   try {
     const { objects, gitDir } = repository;
@@ -40,12 +44,18 @@ async function patchOf(clone: string, from: Oid): Promise<Buffer> {
     const tree = type === "commit" ? parseCommit(data, oid).tree : oid;
     const before = expandTree(objects, tree).leaves;
     const parts: Uint8Array[] = [];
-    await diffFiles(repository, { objects, before, after, unstored, patchesOnlyText: true }, {
+    const files = await diffFiles(repository, {
+      objects,
+      before,
+      after,
+      unstored,
+      patchesOnlyText: true,
+    }, {
       onPatch(part) {
         if (part.length <= MAX_FILE_BYTES) parts.push(part);
       },
     });
-    return Buffer.concat(parts);
+    return { files, parts };
   } finally {
     repository.close();
   }
@@ -58,7 +68,8 @@ export async function savePatch(record: JobRecord): Promise<void> {
   // The search for the repository would go on in the folders above.
   if (!source?.clone || !fs.existsSync(join(source.clone, ".git"))) return;
   // The failed agent may have damaged its clone, and the job can do without.
-  await patchOf(source.clone, source.tree).then((patch) => {
+  await diffOfClone(source.clone, source.tree).then(({ parts }) => {
+    const patch = Buffer.concat(parts);
     if (patch.length > 0) fs.writeFileSync(logPathOf(record, "patch"), patch, { mode: 0o600 });
   }).catch(() => {});
 }

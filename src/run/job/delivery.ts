@@ -2,11 +2,12 @@
 import { spell } from "../../advice/spell.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import type { Job as Message } from "../../queuefs/contract.ts";
+import { withoutNotes } from "../../queuefs/note.ts";
 import { PermanentFailure } from "../../queuefs/worker/reason.ts";
 import type { HandlerContext } from "../../queuefs/worker/types.ts";
 import { clientIn } from "../clone/source.ts";
 import { openWorkplace, type Workplace } from "../clone/workplace.ts";
-import { newestTicket } from "../rules/task.ts";
+import { hasLanded, newestTicket } from "../rules/task.ts";
 import type { RunEvent } from "../worker/options.ts";
 import type { HeldRecord } from "../worker/records.ts";
 import type { Run } from "../worker/run.ts";
@@ -29,6 +30,8 @@ export interface Delivery {
   readonly show: string;
   /** The job's own claim is not shown. @throws {UsedId} */
   readTask(): Promise<TaskStatusDocument | null>;
+  /** Whether the job was sent back with a note after a revert. Its new task then takes the key over. */
+  isRedone(): boolean;
   /** @throws if the job has been cancelled, or has gone to another worker */
   assertHeld(): Promise<void>;
   /** @param forMs 0 lets others repair the task */
@@ -60,6 +63,7 @@ export function openDelivery(
   const options = { ...run.clientOptions, signal };
   const landing = { ...run.landing, use: clientIn(cache, options) };
   const queue = { ...target, signal };
+  let isRedone = false;
   let knownTicket: number | null | undefined;
 
   async function assertHeld(): Promise<void> {
@@ -72,6 +76,10 @@ export function openDelivery(
     const isNew = knownTicket !== undefined && knownTicket !== newestTicket(task);
     knownTicket = newestTicket(task);
     if (task === null) return null;
+    const isUndone = task.landed !== null && !hasLanded(task);
+    isRedone = isUndone && withoutNotes(message.text()) !== message.text() &&
+      !await isOwnTask(landing, task, token, { ...record.job, hasBegun: false });
+    if (isRedone) return null;
     // Two machines may have enqueued one list at the same moment.
     const title = run.listed.get(id)?.title;
     const isOwn = await isOwnTask(landing, task, token, record.job) ||
@@ -91,6 +99,7 @@ export function openDelivery(
       ...options,
       onProgress: (event) => onProgress?.({ ...event, id }),
     }),
+    isRedone: () => isRedone,
     reservation: run.starts.reservation(),
     show: spell("show", { key: id }),
     // A claim only saves effort, so a failed renewal stops nothing.

@@ -1,6 +1,7 @@
 /** The ways in which a delivery closes its job. */
 import { spell } from "../../advice/spell.ts";
 import { PermanentFailure, withSummary } from "../../queuefs/worker/reason.ts";
+import { noteChanges } from "../clone/changes.ts";
 import { cleanUp } from "../clone/cleanup.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { workBeyondTask } from "../clone/stray-work.ts";
@@ -13,11 +14,12 @@ import { withdraw } from "./withdrawal.ts";
 async function closeWithTask(delivery: Delivery, task: Task, leftOut: string[]): Promise<void> {
   const { run, record, place, tell } = delivery;
   const ending = endingOfTask(task, run.beganAt);
+  await noteChanges(delivery, task);
   if (leftOut.length === 0) {
     await place.note({ type: "closed", ending });
-    return tell("end", `task ${task.number} ${task.needs ? "needs approval" : "has landed"}`);
+    return tell("end", task.needs ? "it needs approval" : "it has landed");
   }
-  const reason = `task ${task.number} lacks ${leftOut.join(", ")}`;
+  const reason = `its task lacks ${leftOut.join(", ")}`;
   const command = spell("wait", flagsFor(record.job.clone!));
   await place.note({ type: "closed", ending: { ...ending, kind: "incomplete", reason, command } });
   tell("end", reason);
@@ -61,6 +63,7 @@ export async function giveUp(
   if (work === "failed" && editsFrom === null && earlier?.clone) {
     await place.note({ type: "dropped" });
   }
+  await noteChanges(delivery, task);
   await place.note({ type: "closed", ending });
   await cleanUp(run.source);
   const prefix = ending.kind === "exhausted" ? "no attempt is left\ncaused by: " : "";

@@ -2,6 +2,7 @@
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { withoutNotes } from "../../queuefs/note.ts";
+import { saveText } from "../agent/logs.ts";
 import { takeHookWarnings } from "../clone/hooks.ts";
 import { decide, defer, type Exit, type Facts, giveUp, progressOf } from "../rules/decide.ts";
 import { newestTicket } from "../rules/task.ts";
@@ -51,7 +52,10 @@ export async function deliver(delivery: Delivery): Promise<Exit> {
   const after = await readDependencies(run, landing, { id: record.id, text, isNew }, signal);
   for (const warning of after.warnings) delivery.tell("warn", warning);
   const { title } = readJob(record.id, text, after.lines);
-  if (record.title !== title) record.update({ title });
+  if (record.title !== title) {
+    saveText(record, text);
+    record.update({ title });
+  }
 
   const met = new Map<string, number>();
   for (let task = await readTask();;) {
@@ -83,7 +87,7 @@ export async function deliver(delivery: Delivery): Promise<Exit> {
         await repair(delivery, task!, step.inNewClone);
         break;
       case "wait":
-        await wait(delivery, task!, step.inNewClone);
+        await wait(delivery, step.inNewClone);
         break;
       case "requeue":
         if (await requeue(delivery, task!, step.inNewClone)) break;

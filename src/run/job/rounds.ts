@@ -63,13 +63,9 @@ export async function repair(
   await open(delivery, cause, task, afterRefusal(reopened, result, request));
 }
 
-export async function wait(
-  delivery: Delivery,
-  task: TaskStatusDocument,
-  inNewClone: boolean,
-): Promise<void> {
+export async function wait(delivery: Delivery, inNewClone: boolean): Promise<void> {
   const { place, record: { id: key }, tell } = delivery;
-  tell("step", `task ${task.number} is queued`);
+  tell("step", "its task is queued");
   if (inNewClone) await place.renewClone();
   const { unchecked } = await place.use((client) =>
     client.wait({ ...landerOptions(delivery), key })

@@ -32,9 +32,7 @@ export async function start(
   const patch = join(clone, PATCH_FILE);
   const hasPatch = job.earlier !== null && fs.existsSync(patch);
   reservation.make();
-  const activity = task === null
-    ? "is working"
-    : `is repairing task ${task.number} (${task.reason})`;
+  const activity = task === null ? "is working" : `is repairing it (${task.reason})`;
   tell("step", `the agent ${job.isNewRound ? activity : "goes on"}`);
   // If this cannot take the finding out either, the next submit stops again.
   if (job.news?.kind === "finding" && job.news.needsScrub) {

@@ -76,11 +76,12 @@ export async function submit(delivery: Delivery, task: Task): Promise<Task> {
   const [clone, before] = [job.clone!, job.round?.ticket ?? null];
   const head = inClone(clone, (opened) => opened.head().oid);
   const isSubmitted = newestTicket(task) !== before;
+  const again = task === null && delivery.isRedone();
   const isEdited = await place.hasEdits();
   const message = messageOf(delivery, task, isEdited);
 
   async function end(objection: Objection | null, now: Task): Promise<Task> {
-    const flags = { message: message?.split("\n", 1)[0], key, verifyCmd: checks?.verifyCmd };
+    const flags = { message: message?.split("\n", 1)[0], key, again, verifyCmd: checks?.verifyCmd };
     const stop = objection && { ...objection, command: spell("submit", flags, flagsFor(clone)) };
     const ticket = newestTicket(task);
     await place.note(stop ? { type: "stopped", stop, ticket } : { type: "submitted" });
@@ -98,7 +99,7 @@ export async function submit(delivery: Delivery, task: Task): Promise<Task> {
   if (task === null && !isEdited && head === job.round?.tip) return await end(UNCHANGED, task);
   await delivery.assertHeld();
   const call = () =>
-    place.use((client) => client.submit({ ...checks, key, message, noWait: true }));
+    place.use((client) => client.submit({ ...checks, key, message, again, noWait: true }));
   const result = await onAllowedBranch(clone, key, call).catch((error) =>
     isAgentqError(error) && (FOR_THE_AGENT.includes(error.code) || !isFault(error))
       ? error

@@ -154,6 +154,8 @@ function obstacleOf({ id, isInQueue, letter, task }: Parent, facts: Facts): Step
     return fail(`which ${state}. A retry of ${id} brings this job back`);
   }
   if (task !== null && hasLanded(task)) return null;
+  // It was sent back after a revert.
+  if (isInQueue && task?.landed) return defer(`${id} to land`, { job: id });
   if (task?.needs === "person") return fail("whose task needs a person");
   if (task?.needs === null && !isQueued(task)) return fail("whose task can no longer land");
   return defer(`${id} to land`, task === null || isInQueue ? { job: id } : { key: id, task });
@@ -161,7 +163,7 @@ function obstacleOf({ id, isInQueue, letter, task }: Parent, facts: Facts): Step
 
 function afterTask(task: Task, facts: Facts): Step {
   const { job, show } = facts;
-  const { number, state, needs, claimedBy } = task;
+  const { state, needs, claimedBy } = task;
   const wait = { key: facts.id, task };
   const isIdle = job.work === "none" || job.work === "submitted";
   const inNewClone = job.clone === null || !job.isSound || !isIdle;
@@ -169,16 +171,16 @@ function afterTask(task: Task, facts: Facts): Step {
   if (isQueued(task)) {
     return { do: "wait", inNewClone: job.clone === null || job.work === "failed" };
   }
-  if (claimedBy !== null) return defer(`${claimedBy} to repair task ${number}`, wait);
+  if (claimedBy !== null) return defer(`${claimedBy} to repair its task`, wait);
   if (needs === "requeue" || needs === "branch") return { do: "requeue", inNewClone };
-  if (needs === "parent") return defer(`the task below task ${number} to land`, wait);
+  if (needs === "parent") return defer("the task below its own to land", wait);
   // A repair that has begun is finished, even if it was the last one allowed.
   const hasBegun = job.round?.ticket === newestTicket(task);
   if (needs === "repair" && (hasBegun || mayRepair(facts, isInConflict(task)))) {
     return { do: "repair", inNewClone };
   }
-  if (task.onBranch === false) return giveUp("undone", `task ${number} was undone`, show);
-  return giveUp("failed", `task ${number} has not landed: ${task.reason ?? state}`, show);
+  if (task.onBranch === false) return giveUp("undone", "its change was undone", show);
+  return giveUp("failed", `it has not landed: ${task.reason ?? state}`, show);
 }
 
 function nextStep(facts: Facts): Step {

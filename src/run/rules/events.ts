@@ -35,6 +35,8 @@ const report = z.object({
   costUsd: z.optional(z.number()),
   /** Each call of a tool that the program has refused, such as `Bash: git push`. */
   deniedTools: z.optional(z.array(text)),
+  /** The names of those that the agent has left running. */
+  endedProcesses: z.optional(z.array(text)),
   /** The commit message that the agent has written for a rejected title. */
   message: z.optional(text),
 });
@@ -61,6 +63,23 @@ const round = z.object({
   /** The patch of a failed start is made against this tree. */
   tree: maybeText,
   briefing: text,
+});
+
+export const changesSchema = z.object({
+  fileCount: z.int(),
+  added: z.int(),
+  removed: z.int(),
+  /** Each of the lists has at most 1,000 files. */
+  files: z.array(z.object({
+    path: text,
+    status: z.enum(["added", "modified", "deleted"]),
+    binary: z.boolean(),
+    added: z.int(),
+    removed: z.int(),
+  })),
+  deleted: z.array(text),
+  /** The files of the branch that the job's first ticket with a failed check had left alone. */
+  afterFailure: z.array(text),
 });
 
 const ending = z.object({
@@ -98,6 +117,7 @@ export const eventSchema = z.discriminatedUnion("type", [
   event("released", { reason: maybeText, isAnswer: z.boolean() }),
   /** A delivery has found the lease of an earlier one. */
   event("died", {}),
+  event("measured", { changes: changesSchema }),
   event("closed", { ending }),
   event("retried", { retries: z.int(), ticket: maybeInt, hasNote: z.boolean() }),
   /** A summary has named the ending. */
@@ -118,6 +138,7 @@ export type Outcome = z.infer<typeof outcome>;
 export type Report = z.infer<typeof report>;
 export type Stop = z.infer<typeof stop>;
 export type Round = z.infer<typeof round>;
+export type Changes = z.infer<typeof changesSchema>;
 export type Ending = z.infer<typeof ending>;
 export type Event = z.infer<typeof eventSchema>;
 /** An event before the record has given it a time. */

@@ -1,5 +1,5 @@
 /** What follows from a job's events. It is never stored. */
-import type { Ending, Event, Outcome, Round, Stop } from "./events.ts";
+import type { Changes, Ending, Event, Outcome, Round, Stop } from "./events.ts";
 
 export interface Job {
   readonly clone: string | null;
@@ -31,6 +31,10 @@ export interface Job {
   /** The total of the starts that have reported one. */
   readonly costUsd: number | null;
   readonly deniedTools: readonly string[];
+  /** These two come from the starts whose work counts. */
+  readonly summaries: readonly string[];
+  readonly endedProcesses: readonly string[];
+  readonly changes: Changes | null;
   readonly runs: number;
   readonly repairs: number;
   readonly deaths: number;
@@ -51,7 +55,7 @@ export const NEW_JOB: Job = {
   ...{ editsFrom: null, earlier: null, stop: null, pause: null, asked: [], isTitleRefused: false },
   ...{ message: null, digest: null, lastEnd: null, newFiles: [], runs: 0, repairs: 0, deaths: 0 },
   ...{ tip: null, task: null, hasBegun: false, retry: null, waitsFor: null },
-  ...{ costUsd: null, deniedTools: [] },
+  ...{ costUsd: null, deniedTools: [], summaries: [], endedProcesses: [], changes: null },
   ...{ ending: null, endedAt: null, isReported: false, isAnswered: false },
 };
 
@@ -79,7 +83,8 @@ function afterOpening(job: Job, round: Round): Partial<Job> {
     ...{ round, isNewRound: true, tip: round.tip, stop: null, pause: null },
     work: round.cause === "rebase" ? "done" : "open",
     repairs: job.repairs + costOf(job, round),
-    ...round.cause === "job" && { newFiles: [], asked: [], repairs: 0, message: null },
+    ...round.cause === "job" &&
+      { newFiles: [], asked: [], repairs: 0, message: null, summaries: [], endedProcesses: [] },
   };
 }
 
@@ -87,6 +92,7 @@ function afterStart(job: Job, digest: string | null): Partial<Job> {
   const kind = job.news?.kind;
   return {
     ...{ ...REOPENED, work: "running", isNewRound: false, news: null, waitsFor: null, digest },
+    changes: null,
     runs: job.runs + 1,
     hasBegun: job.hasBegun || job.round?.ticket === null,
     repairs: job.repairs + Number(kind === "finding"),
@@ -105,6 +111,10 @@ function afterEnd(job: Job, end: Extract<Event, { type: "ended" }>): Partial<Job
     ...{ work, editsFrom, message, newFiles, lastEnd: end, isSound: work !== "failed" },
     costUsd: costUsd === undefined ? job.costUsd : costUsd + (job.costUsd ?? 0),
     deniedTools: [...new Set([...job.deniedTools, ...report.deniedTools ?? []])],
+    ...(outcome.kind === "done" || outcome.kind === "blocked") && {
+      summaries: [...job.summaries, ...report.summary ? [report.summary] : []],
+      endedProcesses: [...new Set([...job.endedProcesses, ...report.endedProcesses ?? []])],
+    },
     news: work === "done" ? null : outcome,
     ...work === "open" ? { pause } : { pause: null, stop: null },
   };
@@ -160,6 +170,8 @@ function changeOf(job: Job, event: Event): Partial<Job> {
       const isUntouched = job.work === "open" && job.isNewRound;
       return { deaths: job.deaths + 1, ...isUntouched && { work: "failed", isSound: false } };
     }
+    case "measured":
+      return { changes: event.changes };
     case "closed":
       return afterClosing(job, event.ending, event.at);
     case "retried": {

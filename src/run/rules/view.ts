@@ -1,19 +1,8 @@
 /** A job's state, as the summary, `run --status`, `status` and the report all show it. */
 import { BLOCKED, type Ending, NO_CHANGE } from "./events.ts";
 import type { Job } from "./fold.ts";
+import type { State } from "./state-words.ts";
 import { hasLanded, isQueued, type Task } from "./task.ts";
-
-export const STATE_WORDS = {
-  "waiting": "waiting",
-  "working": "working",
-  "landing": "landing",
-  "landed": "landed",
-  "no-change": "no change",
-  "needs-person": "needs a person",
-  "failed": "failed",
-  "removed": "removed",
-} as const;
-export type State = keyof typeof STATE_WORDS;
 
 /** The state of each ending, and its `outcome` in `agentq.run/1`. */
 const SHOWN = {
@@ -64,9 +53,9 @@ const ending = (kind: Ending["kind"], reason: string | null): Ending => ({
 
 /** @param since a landing before this time counts as an earlier one */
 export function endingOfTask(task: Task, since: number): Ending {
-  const { number, state, needs, reason, endedAt } = task;
+  const { state, needs, reason, endedAt } = task;
   if (needs === "approval") return ending("approval", reason);
-  if (!hasLanded(task)) return ending("removed", `task ${number} is ${state}`);
+  if (!hasLanded(task)) return ending("removed", `its task is ${state}`);
   const isEarlier = endedAt !== null && endedAt < since;
   return { ...ending(isEarlier ? "landed-earlier" : "landed", null), landedAt: endedAt };
 }

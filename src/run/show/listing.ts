@@ -68,6 +68,9 @@ export async function listJobs(queues: Queues, records: readonly JobRecord[]): P
   return [...[...gone, ...failed].sort((a, b) => endOf(a) - endOf(b)), ...open];
 }
 
+export const hasEnded = ({ place }: Entry): boolean =>
+  place === "gone" || typeof place === "object";
+
 /** Whether nothing but the origin knows what has become of the job. */
 export const hasVanished = ({ place, record }: Entry): boolean =>
   place === "gone" && !record?.job.ending;

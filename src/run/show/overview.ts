@@ -1,19 +1,30 @@
-/** Gives `status` and `report` the jobs that this machine has run for their branch. */
+/** Gives `status` and `report` the jobs of the queues that this machine has run for their branch. */
 import { join } from "node:path";
 import process from "node:process";
 import { spell } from "../../advice/spell.ts";
 import { isAgentqError } from "../../errors.ts";
+import { readText } from "../../git/files.ts";
 import type { Context } from "../../landing/client/call/context.ts";
-import type { JobRow } from "../../landing/reports/jobs.ts";
+import { stateOption } from "../../landing/client/call/context.ts";
+import type { JobRow, Jobs } from "../../landing/reports/jobs.ts";
 import { groupBy } from "../../platform/group-by.ts";
+import { shellWord } from "../../platform/process/shell-word.ts";
 import { openBackend } from "../../queuefs/open.ts";
+import { logPathOf } from "../agent/logs.ts";
 import { MARK } from "../agent/processes.ts";
 import { directoryOf, sourceOf } from "../clone/source.ts";
-import { type Place, STATE_WORDS } from "../rules/view.ts";
+import { NEW_JOB } from "../rules/fold.ts";
+import { STATE_WORDS } from "../rules/state-words.ts";
+import { type Place, viewOf } from "../rules/view.ts";
 import { isUnanswered, type JobRecord, recordsIn } from "../worker/records.ts";
-import { type Entry, entryOf, listJobs, placeInProcessing } from "./listing.ts";
+import { actionsOf } from "./actions.ts";
+import { type Entry, entryOf, hasEnded, listJobs, placeInProcessing } from "./listing.ts";
+import { byUrgency, MARK_WORDS } from "./marks.ts";
 import { reportsOf } from "./report.ts";
 import { addTasksOfTargets } from "./status.ts";
+
+/** A pause of this length, in which no job was under way, separates two nights. */
+const DAY_MS = 8 * 3600_000;
 
 function recordedPlace(record: JobRecord): Place {
   const { ending, retry, endedAt } = record.job;
@@ -23,59 +34,108 @@ function recordedPlace(record: JobRecord): Place {
 }
 
 /** Only the backend knows of a retry, a prune or a cancel. If it cannot be read, the records stand. */
-async function entriesOf(context: Context, records: readonly JobRecord[]): Promise<Entry[]> {
+async function entriesOf(
+  context: Context,
+  records: readonly JobRecord[],
+  isNeeded: boolean,
+): Promise<Entry[]> {
   const recorded = records.map((record) => entryOf(record, recordedPlace(record)));
-  if (recorded.every(({ place }) => place === "gone")) return recorded;
+  if (!isNeeded && recorded.every(({ place }) => place === "gone")) return recorded;
   const { namespace, signal, stateDirectory } = context;
   try {
     const options = { namespace, signal, stateDirectory, repository: context.repositoryOrNull() };
     const backend = await openBackend(records[0]!.address, options);
-    const entries = listJobs({ backend, queues: [records[0]!.queue] }, records);
-    return (await entries.finally(() => backend.close())).filter(({ record }) => record);
+    return await listJobs({ backend, queues: [records[0]!.queue] }, records).finally(() =>
+      backend.close()
+    );
   } catch (error) {
     const isMissing = isAgentqError(error, "backend-missing", "queue-not-found");
     return isMissing ? records.map((record) => entryOf(record, "gone")) : recorded;
   }
 }
 
-function commandOf({ queue, id, address }: JobRecord, { stateDirectory }: Context): string {
-  const usual = process.env.AGENTQ_BACKEND || `store:${join(stateDirectory, "store")}`;
-  // Such an id would be read as a flag.
-  const named = id.startsWith("-") ? undefined : id;
-  return spell("run", queue, named, { status: true, backend: address !== usual && address });
+/** When the latest night began. */
+function startOfNight(records: readonly JobRecord[]): number {
+  const times = records.flatMap(({ events }) => events)
+    .filter(({ type }) => type === "started" || type === "closed").map(({ at }) => at)
+    .sort((a, b) => b - a);
+  return times.find((time, index) => time - (times[index + 1] ?? -Infinity) > DAY_MS) ?? 0;
+}
+
+const isHeldUp = ({ place, record }: Entry): boolean =>
+  place === "pending" && Boolean(record?.job.waitsFor) &&
+  ["failed", "limit", "login"].includes(record!.job.lastEnd?.report.outcome.kind ?? "");
+
+function rowsOf(
+  context: Context,
+  address: string,
+  entries: readonly Entry[],
+  isRecent: (entry: Entry) => boolean,
+) {
+  const usual = process.env.AGENTQ_BACKEND || `store:${join(context.stateDirectory, "store")}`;
+  const backend = address !== usual && address;
+  const where = (backend ? ` --backend ${shellWord(backend)}` : "") + stateOption(context);
+  return reportsOf(entries).map((report, index) => {
+    const entry = entries[index]!;
+    const { id, queue, state, marks } = report;
+    const row: JobRow = {
+      ...report,
+      state: STATE_WORDS[state],
+      hasFailed: entry.record !== undefined && typeof entry.place === "object" &&
+        state !== "landed",
+      isHeldUp: isHeldUp(entry),
+      isRecent: isRecent(entry),
+      marks: marks.map(({ kind, items }) => ({ words: MARK_WORDS[kind], items })),
+      readDiff: () => entry.record ? readText(logPathOf(entry.record, "diff")) : null,
+      actions: actionsOf(report, where),
+      // Such an id would be read as a flag.
+      command: spell("run", queue, id.startsWith("-") ? undefined : id, { status: true, backend }),
+    };
+    return { row, report };
+  });
 }
 
 /**
- * Newest first. An agent gets none, because it would take the failures of other jobs for its own business.
- * @param scope `problems` needs only the jobs that are still in their backend
+ * An agent gets none, because it would take the failures of other jobs for its own business.
+ * @param scope `problems` has rows only for the jobs that have failed or are held up
  */
-export async function jobRows(
+export async function jobsOf(
   context: Context,
   branch: string,
   scope: "problems" | "all",
-): Promise<JobRow[]> {
-  if (process.env[MARK]) return [];
+): Promise<Jobs> {
+  if (process.env[MARK]) return { rows: [], nights: [] };
   const source = sourceOf(context);
   const records = recordsIn([directoryOf(source, null), directoryOf(source, branch)]);
-  const groups = groupBy(records, ({ address, queue }) => `${queue} ${address}`);
-  const entries: Entry[] = [];
-  for (const [, some] of groups) entries.push(...await entriesOf(context, some));
-  const shown = entries.filter(({ place }) => scope === "all" || place !== "gone")
-    .sort((a, b) => b.record!.startedAt - a.record!.startedAt);
+  const since = startOfNight(records);
+  const isRecent = (entry: Entry): boolean =>
+    !hasEnded(entry) || (entry.record?.job.endedAt ?? entry.letter?.failedAt ?? since) >= since;
+  const isProblem = (entry: Entry): boolean =>
+    isHeldUp(entry) || Boolean(entry.record && typeof entry.place === "object");
+  const queues = [];
+  for (const [, some] of groupBy(records, ({ address, queue }) => `${queue} ${address}`)) {
+    const entries = await entriesOf(context, some, scope === "all");
+    queues.push({
+      ...some[0]!,
+      entries,
+      shown: scope === "all" ? entries : entries.filter(isProblem),
+    });
+  }
   const { repo, remote, namespace, signal, stateDirectory: state } = context;
-  const ended = shown.filter(({ place }) => place === "gone" || typeof place === "object");
+  const ended = queues.flatMap(({ shown }) => shown.filter(hasEnded));
   await addTasksOfTargets({ repo, remote, namespace, branch, state, signal }, ended);
-  return reportsOf(shown).map((report, index) => {
-    const { place, record } = shown[index]!;
-    const last = record!.job.lastEnd?.report.outcome.kind;
-    return {
-      ...report,
-      state: STATE_WORDS[report.state],
-      hasFailed: typeof place === "object" && report.state !== "landed",
-      isHeldUp: place === "pending" && report.reason !== null &&
-        ["failed", "limit", "login"].includes(last ?? ""),
-      startedAt: record!.startedAt,
-      command: commandOf(record!, context),
-    };
-  });
+  const rows = queues.flatMap(({ address, shown }) => rowsOf(context, address, shown, isRecent))
+    .sort((a, b) => byUrgency(a.report, b.report)).map(({ row }) => row);
+  const nights = queues.filter(({ entries }) => entries.some(({ place }) => place === "here"))
+    .map(({ queue, entries }) => {
+      const states = groupBy(
+        entries.filter(isRecent),
+        (one) => viewOf(one.record?.job ?? NEW_JOB, one.place, one.task).state,
+      );
+      return {
+        queue,
+        counts: Object.fromEntries([...states].map(([name, { length }]) => [name, length])),
+      };
+    });
+  return { rows, nights };
 }

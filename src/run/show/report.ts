@@ -6,6 +6,7 @@ import { titleOfText } from "../job/job-text.ts";
 import { NEW_JOB } from "../rules/fold.ts";
 import { viewOf } from "../rules/view.ts";
 import type { Entry } from "./listing.ts";
+import { marksOf } from "./marks.ts";
 import type { JobReport, RunDocument } from "./schema.ts";
 
 function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobReport {
@@ -14,15 +15,18 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
   const view = viewOf(job, place, task, since);
   const { state, outcome, stage, reason, landedAt = null, words = null } = view;
   const number = task?.number ?? job.task;
+  const branch = record?.target?.branch ?? task?.branch ?? null;
   const isOfTask = number !== null && (outcome === "approval" || outcome === "removed");
   const log = record && logPathOf(record);
   const output = log === undefined ? null : lastWordsIn(log);
+  const { fileCount = 0, added = 0, removed = 0, files = [] } = job.changes ?? {};
   const isRunning = place === "here" && job.work === "running";
   return {
     ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
     title: record?.title ?? entry.listed ??
       (entry.data ? titleOfText(id, entry.data, ids) : task?.title ?? null),
-    command: view.command ?? (isOfTask ? spell("show", { key: id }) : null),
+    command: view.command ??
+      (isOfTask ? spell("show", { key: id, branch: branch ?? undefined }) : null),
     clone: job.clone ?? job.earlier?.clone ?? null,
     failed: letter?.failedId ?? null,
     startedAt: record?.startedAt ?? null,
@@ -30,9 +34,13 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
     runs: job.runs,
     newFiles: [...job.newFiles],
     costUsd: job.costUsd,
-    deniedTools: [...job.deniedTools],
+    changes: job.changes && { fileCount, added, removed, files },
+    marks: marksOf(job),
+    summary: job.summaries.join("\n\nLater:\n") || output,
+    branch,
+    isReverted: task?.state === "reverted",
     activity: isRunning ? output?.split("\n").at(-1) ?? null : null,
-    lastWords: isRunning ? output : job.lastEnd?.report.summary ?? output,
+    lastWords: output,
     log: log !== undefined && fs.existsSync(log) ? log : null,
   };
 }

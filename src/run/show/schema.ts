@@ -1,6 +1,9 @@
 /** The `--json` document of `run`. */
 import * as z from "zod/mini";
-import { STAGES, type State, STATE_WORDS } from "../rules/view.ts";
+import { changesSchema } from "../rules/events.ts";
+import { type State, STATE_WORDS } from "../rules/state-words.ts";
+import { STAGES } from "../rules/view.ts";
+import { type Mark, MARK_WORDS } from "./marks.ts";
 
 export const jobReport = z.object({
   id: z.string(),
@@ -17,7 +20,9 @@ export const jobReport = z.object({
     "unfinished",
     "removed",
   ]),
+  branch: z.nullable(z.string()),
   task: z.nullable(z.int()),
+  isReverted: z.boolean(),
   landedAt: z.nullable(z.number()),
   reason: z.nullable(z.string()),
   command: z.nullable(z.string()),
@@ -38,11 +43,18 @@ export const jobReport = z.object({
   newFiles: z.array(z.string()),
   /** The total that the agent's program has reported, in US dollars. */
   costUsd: z.nullable(z.number()),
-  /** The calls of tools that the program has refused. */
-  deniedTools: z.array(z.string()),
+  /** What it has changed on the branch, or would. It is known once the job has ended on this host. */
+  changes: z.nullable(z.omit(changesSchema, { deleted: true, afterFailure: true })),
+  /** What deserves a look: paths, denied calls of tools, or the names of processes. */
+  marks: z.array(z.object({
+    kind: z.enum(Object.keys(MARK_WORDS) as [Mark["kind"], ...Mark["kind"][]]),
+    items: z.array(z.string()),
+  })),
   /** What a running agent is doing: the last line of its log. */
   activity: z.nullable(z.string()),
-  /** The agent's last reply, or the end of a plain command's output. */
+  /** The last reply of each start that has succeeded or was blocked. For a plain command, the end of its output. */
+  summary: z.nullable(z.string()),
+  /** The end of the agent's output. */
   lastWords: z.nullable(z.string()),
   log: z.nullable(z.string()),
 });

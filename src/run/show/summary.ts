@@ -5,11 +5,9 @@ import { hasLanded } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
 import { amend, keyOf, labelOf } from "../worker/records.ts";
 import { recordsOf, type Run } from "../worker/run.ts";
-import { addTasks, type Entry, hasVanished, listJobs } from "./listing.ts";
+import { addTasks, type Entry, hasEnded, hasVanished, listJobs } from "./listing.ts";
 import { documentOf, reportsOf } from "./report.ts";
 import type { RunDocument } from "./schema.ts";
-
-const hasEnded = ({ place }: Entry): boolean => place === "gone" || typeof place === "object";
 
 function belongsTo({ seen, beganAt, options }: Run, entry: Entry): boolean {
   const { letter, record } = entry;

@@ -41,7 +41,7 @@ export interface RunOptions extends Settings {
   readonly maxCost?: number | undefined;
   readonly worker?: Omit<WorkerOptions, "create" | "mayTake">;
   /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. They apply only to a plain command. */
-  readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env" | "redact">;
+  readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env" | "redact" | "onExit">;
   readonly checks?: CheckOptions;
   /** Also reports the dead letters that are older than this run. */
   readonly failOnDeadLetters?: boolean | undefined;

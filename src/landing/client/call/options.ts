@@ -2,7 +2,7 @@
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
 import type { Input } from "../../../platform/fs/inputs.ts";
-import type { JobRow } from "../../reports/jobs.ts";
+import type { Jobs } from "../../reports/jobs.ts";
 import type { Context, Progress, Settings } from "./context.ts";
 
 export interface ProgressEvent {
@@ -133,4 +133,4 @@ export type JobReader = (
   context: Context,
   branch: string,
   scope: "problems" | "all",
-) => Promise<JobRow[]>;
+) => Promise<Jobs>;

@@ -19,6 +19,15 @@ const cloneDocument = z.object({
   warnings,
 });
 
+export const changedFiles = z.array(z.object({
+  path,
+  status,
+  binary: z.boolean(),
+  /** Numbers of lines; 0 for a binary file. */
+  added: z.number(),
+  removed: z.number(),
+}));
+
 const diffDocument = z.object({
   schema: z.literal("agentq.diff/1"),
   head: z.nullable(oid),
@@ -26,14 +35,7 @@ const diffDocument = z.object({
   merging: z.boolean(),
   /** With `--outgoing`: the commits that have not landed, newest first. */
   commits: z.optional(z.array(z.object({ commit: oid, subject: z.string() }))),
-  files: z.array(z.object({
-    path,
-    status,
-    binary: z.boolean(),
-    /** Numbers of lines; 0 for a binary file. */
-    added: z.number(),
-    removed: z.number(),
-  })),
+  files: changedFiles,
   warnings,
 });
 

@@ -9,6 +9,7 @@ import type { Program, Transcript, Verdict } from "./program.ts";
 
 const MAX_LINE = 8 * 1024 * 1024;
 const MAX_STDERR = 64 * 1024;
+const MAX_CAUSE = 1500;
 const MAX_SUMMARY = 8000;
 const MAX_DENIALS = 20;
 const MAX_CALL = 200;
@@ -64,7 +65,7 @@ async function versionOf(name: string, { clone, env }: Start): Promise<string> {
 /** @param ending how the process has ended, without its output */
 function outcomeOf(verdict: Verdict, ending: string, start: Start): Outcome {
   if (verdict.kind === "done") return verdict;
-  const cause = verdict.cause ? start.redact(verdict.cause) : start.shown();
+  const cause = verdict.cause ? start.redact(verdict.cause) : start.shown().slice(-MAX_CAUSE);
   const reason = excerpt(cause || ending);
   if (verdict.kind === "login") return { kind: "login", reason };
   if (verdict.kind === "limit") return { kind: "limit", reason, resetsAt: verdict.resetsAt };

@@ -9,6 +9,7 @@ import type { Context } from "../../call/context.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
 import { createWorkingObjects } from "../../../queue/objects/working-objects.ts";
 import { diffFiles } from "../../../clone/working-copy/diff.ts";
+import type { DiffDocument } from "../../../clone/working-copy/schemas.ts";
 import { type Fork, forkOf } from "../../../clone/inventory/fork.ts";
 import { mergeCommits } from "../../../../merge/merge-commits.ts";
 import { mergeOptionsAt, summaryOf } from "../../../integrate/provenance/commits.ts";
@@ -21,7 +22,7 @@ export async function patchSince(
   base: Oid | null,
   commit: Oid,
   below?: readonly Oid[],
-): Promise<Buffer> {
+): Promise<{ patch: Buffer; files: DiffDocument["files"] }> {
   const { signal } = context;
   const repository = await repositoryWith(context, session, [commit, base ?? []].flat());
   const working = createWorkingObjects(session.origin, repository.objects);
@@ -40,11 +41,11 @@ export async function patchSince(
     fetch,
   );
   const parts: Uint8Array[] = [];
-  await diffFiles(repository, { objects, fetch, ...sides }, {
+  const files = await diffFiles(repository, { objects, fetch, ...sides }, {
     signal,
     onPatch: (part) => parts.push(part),
   });
-  return Buffer.concat(parts);
+  return { patch: Buffer.concat(parts), files };
 }
 
 /** Merges several bases as landings would, and keeps the lines of both sides where they conflict. */

@@ -165,7 +165,7 @@ async function confirm(
     subject: agentq?.subject ?? null,
     verifyCmd: entry.message.verify_cmd ?? null,
     files,
-    patch: await patchSince(context, session, session.snapshot.tip, candidate),
+    patch: (await patchSince(context, session, session.snapshot.tip, candidate)).patch,
   });
   if (yes || answer === true) return;
   throw new AgentqError("not-approved", `ticket ${ticket} still needs approval`);

@@ -1,0 +1,35 @@
+/** The commands with which a job's owner undoes or answers it. Each names the job by its id. */
+import { spell } from "../../advice/spell.ts";
+import { shellWord } from "../../platform/process/shell-word.ts";
+import type { JobReport } from "./schema.ts";
+
+export interface Action {
+  readonly words: string;
+  readonly command: string;
+}
+
+/** @param where the flags that name the backend */
+export function retryCommand({ queue, id, failed }: JobReport, where: string, note = ""): string {
+  const names = [queue, failed ?? id].map(shellWord).join(" ");
+  const flag = note && ` --note ${note}`;
+  return id.startsWith("-")
+    ? `agentq queue failed retry${where}${flag} -- ${names}`
+    : `agentq queue failed retry${where} ${names}${flag}`;
+}
+
+export function actionsOf(job: JobReport, where: string): Action[] {
+  const { id, queue, state, outcome, command, failed, blocked, isReverted } = job;
+  const key = { key: id, branch: job.branch ?? undefined };
+  const actions: Record<string, string | false | null> = {
+    "Undo it": state === "landed" && spell("revert", key),
+    "Read and approve it": outcome === "approval" && spell("approve", key),
+    "Next": state !== "landed" && outcome !== "approval" && !isReverted && command,
+    "Answer it": blocked !== null && retryCommand(job, where, "ANSWER"),
+    "Try it again": blocked === null && failed !== null && state !== "landed" &&
+      retryCommand(job, where),
+    "Send it back": isReverted && retryCommand(job, where, "WHY"),
+    "Stop it": outcome === "unfinished" &&
+      `agentq queue cancel --running${where} -- ${shellWord(queue)} ${shellWord(id)}`,
+  };
+  return Object.entries(actions).flatMap(([words, line]) => line ? { words, command: line } : []);
+}

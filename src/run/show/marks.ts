@@ -1,0 +1,38 @@
+/** What deserves a look. A mark is a recorded fact, and refuses nothing. */
+import type { Job } from "../rules/fold.ts";
+
+export const MARK_WORDS = {
+  "after-failure": "changed only after a failed check",
+  "deleted": "deleted",
+  "denied": "denied tools",
+  "processes": "processes that had to be ended",
+} as const;
+
+export interface Mark {
+  readonly kind: keyof typeof MARK_WORDS;
+  readonly items: string[];
+}
+
+export function marksOf({ changes, deniedTools, endedProcesses }: Job): Mark[] {
+  const marks: Mark[] = [
+    { kind: "after-failure", items: changes?.afterFailure ?? [] },
+    { kind: "deleted", items: changes?.deleted ?? [] },
+    { kind: "denied", items: [...deniedTools] },
+    { kind: "processes", items: [...endedProcesses] },
+  ];
+  return marks.filter(({ items }) => items.length > 0);
+}
+
+interface Shown {
+  readonly state: string;
+  readonly marks: readonly unknown[];
+}
+
+function rankOf({ state, marks }: Shown): number {
+  const rank = ["needs-person", "failed", "no-change"].indexOf(state);
+  if (rank >= 0) return rank;
+  return state === "landed" && marks.length > 0 ? 3 : 4;
+}
+
+/** Sorts the jobs that need a person first, and then those that have landed with marks. */
+export const byUrgency = (a: Shown, b: Shown): number => rankOf(a) - rankOf(b);
