@@ -1,6 +1,6 @@
 /** `agentq run QUEUE -- AGENT…` */
 import { Buffer } from "node:buffer";
-import { createReadStream } from "node:fs";
+import { createReadStream, existsSync } from "node:fs";
 import process from "node:process";
 import { AgentqError } from "../../src/errors.ts";
 import { shellWord } from "../../src/platform/process/shell-word.ts";
@@ -83,6 +83,9 @@ async function listFrom({ signal }: Context, path: string): Promise<RunOptions["
   const { MAX_LIST_BYTES, readList } = await import("../../src/run/list/read.ts");
   const chunks: Uint8Array[] = [];
   let size = 0;
+  if (path !== "-" && !existsSync(path)) {
+    throw new AgentqError("list-invalid", `there is no file ${path}`, { hint: "Correct --from." });
+  }
   for await (const chunk of path === "-" ? inputChunks(signal) : createReadStream(path)) {
     chunks.push(chunk);
     if ((size += chunk.length) > MAX_LIST_BYTES) break;

@@ -112,7 +112,9 @@ async function prepare(
   };
   const landing = { use: clientIn(cache, clientOptions), withOrigin: cache.withOrigin };
   const drain = (why: string): void => draining.abort(why);
-  const listed = options.list ? await enqueueList(queues, landing, options) : new Map();
+  const listed = options.list
+    ? await enqueueList({ ...queues, source }, landing, options)
+    : new Map();
   const seen = (await messagesOf(queues)).map((one) => ({ ...nameOf(one), token: one.token }));
   return {
     ...{ ...queues, adapter, source, target, cache, clientOptions, landing, listed, drain },

@@ -20,7 +20,8 @@ const READ: readonly [name: string, content: string, texts: string[]][] = [
   ["every bullet", "* [ ] A\n+ [ ] B\n1. [ ] C\n2) [ ] D\n- [ ]E", ["A", "B", "C", "D", "E"]],
   ["ticked boxes", "- [x] A\n- [X] B\n- [x ] C\n- [ ] D", ["D"]],
   ["non-breaking spaces", "-\u00a0[\u00a0]\u00a0A\n\u00a0\u00a0- b", ["A\n\n- b"]],
-  ["a wrapped title", "- [ ] A long\n  title\n\n  More", ["A long title\n\nMore"]],
+  ["a second line as a detail", "- [ ] A\n  Private\n\n  More", ["A\n\nPrivate\n\nMore"]],
+  ["titles that differ in a link", "- [x] [A](b)\n- [ ] [A](c)", ["A\n\nAs written: [A](c)"]],
   ["marks", "- [ ] **A** `b` [c](d)", ["A b c\n\nAs written: **A** `b` [c](d)"]],
   ["words like tags", "- [ ] [ui] Use Vec<T>", ["[ui] Use Vec<T>"]],
   ["headings", "# A\n### B\n- [ ] C\n## D\n- [ ] C", [
@@ -83,7 +84,8 @@ const REFUSED: readonly [name: string, content: Content, message: string][] = [
   ["headings without boxes", "A\n## B", `line 2 of list ${MARKUP}`],
   ["bullets without boxes", "- A\n  - b", `line 1 of list ${MARKUP}`],
   ["JSON after a warning", 'warning: a\n[{"title":"A"}]', `line 2 of list ${MARKUP}`],
-  ["equal items", "- [ ] A\n- [ ] *A*", "line 2 of list repeats the job a-559aead082 of line 1"],
+  ["equal items", "- [ ] A\n- [ ] A", "line 2 of list repeats the job a-559aead082 of line 1"],
+  ["an open box that equals a ticked one", "- [x] A\n- [ ] A", "line 2 of list repeats"],
   ["a repeated issue", '[{"iid":1,"title":"A"},\n{"iid":1,"title":"B"}]', "issue-1 of line 1"],
   ["JSON that is cut off", '[{"title":"A"},\n{"title":"B', "line 2 of list is not valid JSON"],
   ["a trailing comma", '[\n{"title":"A"},\n]', "line 3 of list is not valid JSON"],
@@ -113,7 +115,7 @@ for (const [name, content, expected] of REFUSED) {
 
 test("ids are the same in every release", () => {
   assert.deepEqual(ids("# Shop\n## Vouchers\n- [ ] Redeem a *voucher* at the cafe\u0301"), [
-    "redeem-a-voucher-at-the-cafe-9e7249b687",
+    "redeem-a-voucher-at-the-cafe-8e5ea9aa4d",
   ]);
   const issues = [{ number: 7, iid: 8, id: 9 }, { iid: 8, id: 9 }, { id: 9 }, { id: "A/b" }, {}];
   const found = ids(JSON.stringify(issues.map((issue) => ({ ...issue, title: "修复" }))));
@@ -129,7 +131,7 @@ test("ids are the same in every release", () => {
 test("only a job's own After lines name other jobs", async () => {
   const list =
     "# After: a\n- After b\n  - [ ] C\n  - [ ] D\n    After: e\n  - [ ] F\n    - After: g" +
-    "\n  - [ ] H\n    After:\n    - i\n  - [ ] Stop\n    after j k";
+    "\n  - [ ] H\n    After:\n    - i\n  - [ ] Stop";
   const found = await Promise.all(
     texts(list).map((text) => dependenciesOf(text, async () => true)),
   );

@@ -4,6 +4,7 @@ import { systemClock } from "../../platform/clock.ts";
 import { withoutNotes } from "../../queuefs/note.ts";
 import { saveText } from "../agent/logs.ts";
 import { takeHookWarnings } from "../clone/hooks.ts";
+import { FROM_LIST } from "../list/plan.ts";
 import { decide, defer, type Exit, type Facts, giveUp, progressOf } from "../rules/decide.ts";
 import { newestTicket } from "../rules/task.ts";
 import { excuseFor, limitsOf } from "../worker/limits.ts";
@@ -45,6 +46,10 @@ async function factsOf(
 /** @throws {PermanentFailure} if the job's text or id cannot be used, and any fault */
 export async function deliver(delivery: Delivery): Promise<Exit> {
   const { run, record, place, message, landing, signal, readTask } = delivery;
+  // Its owner may have ticked, closed or reworded it.
+  if (run.options.list && !run.listed.has(record.id) && message.text().includes(FROM_LIST)) {
+    return defer("a list that has it, or a cancel", { job: record.id });
+  }
   if (!await place.enter()) return defer("another worker to leave its clone", null);
   await noteRetry(delivery);
   const isNew = !record.job.hasBegun && !run.waiting.isDeferred(record);

@@ -67,7 +67,9 @@ async function valuesOf(
   const valuesIn = (message: string): string[] =>
     [...message.matchAll(new RegExp(`^${name}: (\\w+)$`, "gm"))].map(([, value]) => value!);
   if (valuesIn(task.message).length > 0) return valuesIn(task.message);
-  const candidates = [...new Set(task.tickets.map(({ candidate }) => candidate))];
+  const candidates = [
+    ...new Set([...task.tickets.map(({ candidate }) => candidate), task.landed ?? []].flat()),
+  ];
   const commits = await landing.withOrigin((origin) => origin.readCommits(candidates))
     // A purge removes those that have not landed.
     .catch((error) => isAgentqError(error) && !error.retryable ? null : Promise.reject(error));

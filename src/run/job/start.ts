@@ -59,7 +59,7 @@ export async function start(
       }
       throw error;
     });
-    run.starts.spend(report.costUsd ?? 0);
+    run.starts.spend(report.costUsd ?? (report.outcome.kind === "failed" ? null : 0));
     removeGitLocks(clone);
     const isDone = report.outcome.kind === "done";
     if (hasPatch && isDone) fs.rmSync(patch, { force: true, recursive: true });

@@ -3,7 +3,7 @@
  * or an example in fenced code or a comment. Any other is refused, so that no work is dropped silently.
  */
 import MarkdownIt, { type Token } from "markdown-it";
-import { invalid, isAfterLine, type Item, MAX_DEPTH, oneLine, tooDeep } from "./item.ts";
+import { invalid, type Item, MAX_DEPTH, oneLine, tooDeep } from "./item.ts";
 
 /** Without its marks, text that is struck out would mean the opposite. */
 const inline = new MarkdownIt({ html: true }).disable("strikethrough");
@@ -15,7 +15,6 @@ const ANY_BOX = new RegExp(String.raw`${LEAD}(?:\[[\sx]{0,3}\](?!\()|[☐☑☒]
 const UNTICKED_BOX = new RegExp(String.raw`${LEAD}(?:\[\s{0,3}\](?!\()|☐)`, "iu");
 /** A box at the start of a list item. It captures the mark. A digit is a footnote, and no mark. */
 const BOX = /^\[(\s| ?[^\]\d\s]?\ufe0f? ?(?=\](?![([])))\]/u;
-const BULLET = /^\s*(?:[-*+]|\d+[.)])\s/;
 const FRONT_MATTER = /^(---|\+\+\+) *\n[\w-]+ *[:=][^]*?\n\1 *(?=\n|$)/;
 const HINT = "Write `- [ ] TITLE` for a job and `- [x] TITLE` for a finished one. " +
   "Put an example in a fenced code block.";
@@ -49,10 +48,18 @@ export function checklistItems(text: string, name: string): Item[] {
     if (token.type !== "list_item_open") continue;
     const paragraph = tokens[index + 1]!.type === "paragraph_open" ? tokens[index + 2]! : undefined;
     const [box = "", mark] = BOX.exec(paragraph?.content ?? "") ?? [];
-    const written = titleLines(paragraph?.content.slice(box.length) ?? "");
-    const title = plainWords(written.join("\n"), env);
+    // Only this line is published, even if the paragraph goes on.
+    const written = oneLine(paragraph?.content.slice(box.length).split("\n", 1)[0] ?? "");
+    const title = plainWords(written, env);
     parents = parents.slice(0, token.level - 1);
+    const item = {
+      line: start + 1,
+      title,
+      written,
+      section: [...headings, ...parents].filter(Boolean),
+    };
     if (mark === undefined || /x/i.test(mark)) {
+      if (mark !== undefined) items.push({ ...item, details: "", isTicked: true });
       parents[token.level - 1] = title;
       continue;
     }
@@ -64,16 +71,14 @@ export function checklistItems(text: string, name: string): Item[] {
     while (jobEnd < lines.length && indentOf(lines[jobEnd]!) >= indent + 2) jobEnd++;
     for (let at = start; at < jobEnd; at++) if (indentOf(lines[at]!) > indent) isRead[at] = 1;
     isRead[paragraph!.map![0]] = 1;
-    const original = oneLine(written.join(" "));
-    const below = dedent(lines.slice(paragraph!.map![0] + written.length, jobEnd));
+    const below = dedent(lines.slice(paragraph!.map![0] + 1, jobEnd));
     // The plain title lacks the targets of links, and the underscores of a name like __init__.
-    const details = original === title ? below : `As written: ${original}\n\n${below}`;
-    const section = [...headings, ...parents].filter(Boolean);
-    items.push({ line: start + 1, title, section, details });
+    const details = written === title ? below : `As written: ${written}\n\n${below}`;
+    items.push({ ...item, details });
   }
   const stray = lines.findIndex((line, at) => !isRead[at] && UNTICKED_BOX.test(line));
   if (stray >= 0) throw invalid(name, stray + 1, "has a box that does not begin a list item", HINT);
-  if (items.length > 0) return items;
+  if (items.some(({ isTicked }) => !isTicked)) return items;
   const first = text.split("\n").findIndex(hasBox) + 1;
   throw invalid(name, first, "begins a checklist that has no open item", HINT);
 }
@@ -93,18 +98,8 @@ function isExample({ type, content, map }: Token): boolean {
   return type === "fence" && content.replace(/[^\n]$/, "\n").split("\n").length < map![1] - map![0];
 }
 
-/** The lines of an item's first paragraph, up to one that is a detail. */
-function titleLines(paragraph: string): string[] {
-  const lines = paragraph.split("\n");
-  const isDetail = (line: string): boolean =>
-    BULLET.test(line) || hasBox(line) || isAfterLine(line);
-  const end = lines.findIndex((line, at) => at > 0 && isDetail(line));
-  return end < 0 ? lines : lines.slice(0, end);
-}
-
 function plainWords(markdown: string, env: Record<string, unknown>): string {
   const words = inline.parseInline(markdown, env)[0]?.children?.map(({ type, content }) => {
-    if (type.endsWith("break")) return " ";
     // Other tags stay, because most are words such as Vec<T>.
     return type === "html_inline" && content.startsWith("<!--") ? "" : content;
   });

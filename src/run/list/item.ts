@@ -6,6 +6,9 @@ import { afterLines } from "../job/after-lines.ts";
 export interface Item {
   readonly line: number;
   readonly title: string;
+  /** The title with its marks and links, which may be all that tells two items apart. */
+  readonly written?: string;
+  readonly isTicked?: boolean;
   /** The headings and the list items above it, outermost first. */
   readonly section: readonly string[];
   readonly details: string;

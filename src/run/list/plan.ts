@@ -8,7 +8,10 @@ import type { Landing } from "../job/landing.ts";
 import { isTaskOfTitle } from "../job/ownership.ts";
 import { hasLanded } from "../rules/task.ts";
 import type { RunOptions } from "../worker/options.ts";
-import { lettersOf, messagesOf, type Queues } from "../worker/run.ts";
+import { lettersOf, messagesOf, recordsOf } from "../worker/run.ts";
+
+/** It ends the text of each job that a list has added. */
+export const FROM_LIST = "\n\n# agentq: This job is from a list.";
 
 export interface Listed {
   readonly title: string;
@@ -22,7 +25,7 @@ function takenId(id: string, title: string, other: string, where: string): Agent
     `the list's job ${quoted(title)} has the id ${id}, which belongs to ${quoted(other)} ${where}`,
     {
       hint:
-        "Nothing was enqueued. If they are one job, restore its first line, or take it off the list. Otherwise give it another id.",
+        "Nothing was enqueued. If they are one job, take it off the list. Otherwise enqueue it by hand, with another id.",
       details: { id },
     },
   );
@@ -35,7 +38,7 @@ function whySkipped(task: TaskStatusDocument): string {
 
 /** Returns the jobs of the list by their ids. @throws `list-invalid`, `limit-exceeded` */
 export async function enqueueList(
-  queues: Queues,
+  queues: Parameters<typeof recordsOf>[0],
   landing: Landing,
   { list = [], onProgress }: RunOptions,
 ): Promise<Map<string, Listed>> {
@@ -47,6 +50,7 @@ export async function enqueueList(
   const letters = new Map((await lettersOf(queues)).map((one) => [one.id, one]));
   const all = list.length === 0 ? [] : await landing.use((client) => client.tasks());
   const tasks = new Map(all.toReversed().map((task) => [task.key, task]));
+  const begun = new Set(recordsOf(queues).filter(({ job }) => job.runs > 0).map(({ id }) => id));
   const skipped = new Map<string, string>();
   for (const { id, text } of list) {
     const title = titleOfText(id, new TextEncoder().encode(text)) ?? "";
@@ -57,15 +61,21 @@ export async function enqueueList(
       throw takenId(id, title, task.title, `(task ${task.number})`);
     }
     listed.set(id, { title, task });
-    if (messages.has(id)) skipped.set(id, "it is in the queue");
+    const stored = known?.data && new TextDecoder().decode(known.data).split(FROM_LIST, 1)[0];
+    const since = stored && stored !== text ? ", with an earlier text" : "";
+    // The new text replaces the old one, unless that would lose work.
+    const isUntouched = messages.get(id)?.state === "pending" && !task && !begun.has(id);
+    if (since && isUntouched) continue;
+    if (messages.has(id)) skipped.set(id, `it is in the queue${since}`);
     else if (task && (hasLanded(task) || !known)) skipped.set(id, whySkipped(task));
-    else if (known) skipped.set(id, "it is a dead letter");
+    else if (known) skipped.set(id, `it is a dead letter${since}`);
   }
   const added = list.filter(({ id }) => !skipped.has(id))
-    .map(({ id, text }) => ({ id, data: new TextEncoder().encode(text) }));
+    .map(({ id, text }) => ({ id, data: new TextEncoder().encode(text + FROM_LIST) }));
   if (added.length > 0) await backend.enqueue(queue!, added);
   for (const [id, { title }] of listed) {
-    const text = skipped.has(id) ? `skipped, because ${skipped.get(id)}` : "added";
+    const done = messages.has(id) ? "updated" : "added";
+    const text = skipped.has(id) ? `skipped, because ${skipped.get(id)}` : done;
     onProgress?.({ kind: "list", id, text: `${text}: ${title}` });
   }
   return listed;

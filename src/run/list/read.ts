@@ -37,8 +37,13 @@ const MARKUP = /^(?:(?:#{1,6}|[-*+•>|]|\d+[.)]) |```|~~~|<!--|[[ ]*\{ ?"|[^\p{
 export function readList(content: Uint8Array | string, name: string): ListedJob[] {
   const redact = redactorFor(secretsIn(process.env, [], []));
   const jobs = new Map<string, ListedJob>();
+  const ticked = new Map<string, number>();
   for (const item of itemsOf(decode(content, name), name)) {
     const { line, title } = item;
+    if (item.isTicked) {
+      ticked.set(idOf(item), line);
+      continue;
+    }
     if (jobs.size === MAX_JOBS) {
       throw invalid(name, line, `is beyond the limit of ${MAX_JOBS} jobs`, SPLIT);
     }
@@ -58,14 +63,26 @@ export function readList(content: Uint8Array | string, name: string): ListedJob[
     }
     const id = idOf(item);
     const earlier = jobs.get(id);
-    if (earlier !== undefined) {
-      const hint = "Remove one of them, or give them different titles or issue numbers.";
-      throw invalid(name, line, `repeats the job ${id} of line ${earlier.line}`, hint);
-    }
+    if (earlier !== undefined) throw repeated(name, { id, line }, earlier.line);
     jobs.set(id, { id, text, line });
   }
+  // The open one would be skipped as landed.
+  const twin = [...jobs.values()].find(({ id }) => ticked.has(id));
+  if (twin !== undefined) throw repeated(name, twin, ticked.get(twin.id)!);
   return [...jobs.values()];
 }
+
+const repeated = (
+  name: string,
+  { id, line }: Omit<ListedJob, "text">,
+  other: number,
+): AgentqError =>
+  invalid(
+    name,
+    line,
+    `repeats the job ${id} of line ${other}`,
+    "Give them different titles or issue numbers.",
+  );
 
 function decode(content: Uint8Array | string, name: string): string {
   if (Buffer.byteLength(content) > MAX_LIST_BYTES) {
@@ -114,11 +131,12 @@ function textOf({ title, section, details }: Item): string {
 }
 
 /** Landings record these ids, so a change to them would run finished jobs again. */
-function idOf({ issue, title, section }: Item): string {
+function idOf({ issue, title, written = title, section }: Item): string {
   if (issue !== undefined && /^[a-z\d-]{1,42}$/.test(issue)) return `issue-${issue}`;
-  const path = issue === undefined ? [...section, title] : [`issue ${issue}`];
-  const words = path.at(-1)!.normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase()
-    .match(/[a-z\d]+/g)?.join("-") ?? "job";
+  const path = issue === undefined ? [...section, written] : [`issue ${issue}`];
+  const words =
+    (issue === undefined ? title : path[0]!).normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase()
+      .match(/[a-z\d]+/g)?.join("-") ?? "job";
   const slug = words.length <= 37 ? words : words.slice(0, 38).replace(/-[^-]*$|.$/, "");
   return `${slug}-${hash("sha256", path.join("\n")).slice(0, 10)}`;
 }

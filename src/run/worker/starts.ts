@@ -12,7 +12,8 @@ export interface Reservation {
 
 export interface Starts {
   reservation(): Reservation;
-  spend(usd: number): void;
+  /** @param usd null if the program has ended without saying */
+  spend(usd: number | null): void;
   /** Allows no further start in this run. `why` completes "the run ends, because". */
   close(why: string): void;
   isSpent(): boolean;
@@ -36,7 +37,8 @@ export function createStarts(
     resumesAt: 0,
     isSpent: () => closed !== undefined || used >= maxRuns,
     spend(usd) {
-      spent += usd;
+      if (usd === null && maxCost < Infinity) close("a start has ended without reporting its cost");
+      spent += usd ?? 0;
       if (spent >= maxCost) close(`it has spent ${formatUsd(spent)} of ${formatUsd(maxCost)}`);
     },
     reservation() {

@@ -268,9 +268,28 @@ projectStory(
 
     ada.install("claude", claude("echo 'Which port?' > .agentq-blocked"));
     await ada(`agentq queue enqueue night --id server 'Start a server'\n${run}`, 1);
-    for (const block of restOf("night-shift.md: In the morning")) {
+    const [report, ...others] = restOf("night-shift.md: In the morning");
+    for (const block of [`${report}; cat ~/night.html`, ...others]) {
       assert.match(await ada(block), /server/);
     }
+  },
+);
+
+projectStory(
+  "a night is reviewed before it reaches main",
+  EITHER_WAY,
+  ["night-shift.md: Review before `main`"],
+  async ({ ada, ben, origin, next, hasSettings }) => {
+    const check = hasSettings ? "" : `export AGENTQ_VERIFY_CMD="${CHECK}"\n`;
+    const files = () => git(origin, "ls-tree", "--name-only", "main").match(/^\w+(?=.*\.txt)/gm);
+    ada.install("claude", claude('echo done > "$AGENTQ_KEY.txt"'));
+    await ada(`${check}printf -- '- [ ] Good\\n- [ ] Poor\\n' > TODO.md\n${next()}`);
+    assert.equal(files(), null);
+    await ben(`${check}echo 1 > meanwhile.txt; agentq submit -m Meanwhile`);
+    const [id] = /^poor-\w+/m.exec(await ada("agentq run night --status"));
+    await ada(check + next().replace("ID", id));
+    assert.deepEqual(files(), ["good", "meanwhile"]);
+    assert.doesNotMatch(git(origin, "ls-tree", "--name-only", "main"), /TODO/);
   },
 );
 

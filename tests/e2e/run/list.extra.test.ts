@@ -71,6 +71,36 @@ scenario("an id that belongs to another job is an error, and nothing is enqueued
   assert.equal((await runJson(world.ada, ["queue", "size", "todo"])).size, 1);
 });
 
+scenario(
+  "a waiting job gets the list's new details, and one that has left the list waits",
+  async () => {
+    const world = await night('echo "$text" > $id');
+    const first = await runList(
+      world,
+      "- [ ] One\n- [ ] Two\n  old\n- [ ] Three\n",
+      world.ada,
+      "--max-runs",
+      "1",
+    );
+    assert.equal(first.status, 1, first.stderr);
+    await runJson(world.ada, ["queue", "enqueue", "todo", "By hand", "--id", "own"]);
+    const { json } = await runList(
+      world,
+      "- [ ] One\n- [ ] Two\n  new\n- [x] Three\n",
+      world.ada,
+      "--json",
+    );
+    const byTitle = Object.fromEntries(json.jobs.map((job) => [job.title, job]));
+    assert.deepEqual(["Two", "Three", "By hand"].map((title) => byTitle[title].state), [
+      "landed",
+      "waiting",
+      "landed",
+    ]);
+    assert.equal(world.show(byTitle.Two.id), "Two\n\nnew");
+    assert.doesNotMatch(git(world.origin.dir, "log", "--all", "--format=%B"), /\bnew\b/);
+  },
+);
+
 scenario("a bad list creates no queue", async () => {
   const world = await night("touch $id");
   const { status, stderr } = await runList(world, '[{"number": 1,\n"title": }]');

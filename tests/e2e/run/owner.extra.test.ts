@@ -189,10 +189,10 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   assert.match(stderr, /^\[bad\] <b>words\\x07 of bad …$/m);
 
   const table = (await run(ada, ["run", "night", "--status"])).stdout;
-  assert.match(table, /^good +landed +\w+ +1 +0 +1 +- +Do good +<b>words\\x07 of good …$/m);
+  assert.match(table, /^good +landed +\w+ +1 +1 +\+0 -0 +- +Do good +<b>words\\x07 of good …$/m);
   assert.match(
     table,
-    /^bad +failed .*\d +- +Do bad +<b>words\\x07 of bad …\nlate +waiting .*\nnever +waiting /m,
+    /^bad +failed .*\d +- +Do bad +<b>words\\x07 of bad …\ngood .*\nlate +waiting .*\nnever +waiting /m,
   );
   assert.match(table, /^bad: exit status 65.*\nlate: .* only 3 times$/m);
   const backend = await openBackend(address);
@@ -218,6 +218,6 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   await runJson(ada, ["revert", "--key", "good"]);
   assert.deepEqual(world.files(), ["agentq.json", "list"]);
   const [good] = (await runJson(ada, ["run", "night", "good", "--status"])).jobs;
-  assert.deepEqual([good.state, good.reason], ["removed", "task 0 is reverted"]);
+  assert.deepEqual([good.state, good.reason], ["removed", "its task is reverted"]);
   assert.match((await run(ada, ["revert", "0", "--key", "good"])).stderr, /either/);
 });

@@ -22,13 +22,12 @@ scenario(
       world.ada,
       world.args(["--concurrency", "2", "--repairs", "1"]),
     );
-    const { number } = await runJson(world.ada, ["status", "--key", "hopeless"]);
     assert.deepEqual([status, stdout.replace(/\/\S+\/(\w+)-\w+$/gm, "$1").split("\n")], [1, [
       "idle no change: the agent changed nothing",
       "  Its title is: Do idle",
       "  Its clone is idle",
       "  agentq queue failed retry night idle",
-      `hopeless failed: task ${number} has not landed: verify command failed`,
+      "hopeless failed: it has not landed: verify command failed",
       "  Its title is: Do hopeless",
       "  Its clone is hopeless",
       "  agentq show --key hopeless",
