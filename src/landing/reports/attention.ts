@@ -3,7 +3,7 @@ import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
 import { describeAsked } from "./activity.ts";
 import { type Markup, markup } from "./html.ts";
-import { failedJobsSection, type JobRow } from "./jobs.ts";
+import { type JobRow, needsPerson } from "./jobs.ts";
 import type { OpenResult } from "./open-tasks.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
 import { describeProcess } from "../queue/chain/process-name.ts";
@@ -31,10 +31,10 @@ export function attentionSection(
     paused && pausedSection(paused),
     taskSection("approvals", "Waiting for approval", open.filter(needsApproval), now),
     taskSection("open", "Refused and not repaired", open.filter((one) => !needsApproval(one)), now),
-    failedJobsSection(jobs),
     bypassed && bypassedSection(bypassed),
   ].filter((part) => !!part);
-  const calm = markup`<p class="section dim">Nothing here needs a person.</p>`;
+  const calm = !jobs.some(needsPerson) &&
+    markup`<p class="section dim">Nothing here needs a person.</p>`;
   return markup`<div id="attention">${parts.length > 0 ? parts : calm}</div>`;
 }
 

@@ -7,7 +7,8 @@ import { wordForReason } from "../clone/tasks/ledger/states.ts";
 import { type Attention, attentionSection } from "./attention.ts";
 import { summarySection } from "./costs/section.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
-import { jobsSection } from "./jobs.ts";
+import { sizeOf } from "./fit.ts";
+import { nightSection } from "./night.ts";
 import { shownRate } from "./rate.ts";
 import type { Bypassed, StatsDocument } from "./schemas.ts";
 import { type Row, timeline } from "./timeline.ts";
@@ -61,7 +62,6 @@ summary { cursor: pointer; }
   grid-template-columns: 48px minmax(0, 5fr) 100px 160px 62px minmax(0, 7fr); }
 .row > span { overflow: hidden; text-overflow: ellipsis; white-space: nowrap; }
 .task { grid-template-columns: 45px minmax(0, 5fr) minmax(0, 2fr) minmax(0, 4fr) 90px minmax(0, 3fr); }
-.job { grid-template-columns: minmax(0, 3fr) 120px 70px 170px minmax(0, 7fr); }
 a { color: var(--running); }
 #attention { margin-top: 12px; }
 #attention section { border-left: 4px solid var(--search); }
@@ -86,6 +86,7 @@ a { color: var(--running); }
 
 /** The columns of the chart of results over time. */
 const COLUMNS = 36;
+const MAX_PAGE_BYTES = 5_000_000;
 
 /** @param rows newest first */
 export function renderPage(
@@ -112,7 +113,7 @@ export function renderPage(
     figures.splice(-1, 0, ["Tickets per task", stats.tasks.ticketsPerTask.toFixed(2)]);
   }
   const unlisted = waiting - (rows.length - tickets);
-  return markup`<!doctype html>
+  const head = markup`<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <meta http-equiv="Content-Security-Policy" content="default-src 'none'; style-src 'unsafe-inline'">
@@ -123,7 +124,8 @@ export function renderPage(
 <p class="dim">${url} · Written ${
     formatTime(now)
   } · All times are UTC. A ticket's wait lasts from submission to result.</p>
-${summarySection(stats)}
+`;
+  const queue = markup`${summarySection(stats)}
 ${attentionSection({ ...attention, bypassed }, now)}
 <dl class="cards">${
     figures.map(([name, value]) => markup`<div><dt>${name}</dt><dd>${value ?? "–"}</dd></div>`)
@@ -137,13 +139,13 @@ ${attentionSection({ ...attention, bypassed }, now)}
     counts(flaky.map(({ command, count }) => [markup`<code>${command}</code>`, count]))
   }</section>
 </div>
-${
-    jobsSection(attention.jobs ?? [])
-  }<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>queued<i class="running"></i>checking<i class="search"></i>failed or extra run<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
+<div class="spread"><h2>Timeline</h2><span class="legend dim">Select a ticket for details.<i class="waiting"></i>queued<i class="running"></i>checking<i class="search"></i>failed or extra run<i class="landed"></i>landed<i class="refused"></i>refused<i class="idle"></i>idle, shortened</span></div>
 ${rows.length === 0 && markup`<p>Nothing has been submitted to this queue yet.</p>`}
 ${unlisted > 0 && markup`<p class="dim">${unlisted} newer waiting tickets are not shown.</p>`}
 ${timeline(rows)}</html>
-`.source;
+`;
+  const night = nightSection(attention.jobs ?? [], MAX_PAGE_BYTES - sizeOf(head) - sizeOf(queue));
+  return markup`${head}${night}${queue}`.source;
 }
 
 const NONE = markup`<p class="dim">None</p>`;
