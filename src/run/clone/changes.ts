@@ -6,7 +6,7 @@ import { mergeBases } from "../../git/history/history.ts";
 import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { failureReason } from "../../queuefs/worker/reason.ts";
-import { redactorFor } from "../../secrets/redactor.ts";
+import { type Redact, redactorFor } from "../../secrets/redactor.ts";
 import { privateIn } from "../agent/agent.ts";
 import { logPathOf } from "../agent/logs.ts";
 import type { Delivery } from "../job/delivery.ts";
@@ -30,7 +30,7 @@ async function diffOfTicket({ place }: Delivery, ticket: number): Promise<Diff> 
   const { files = [], patch = "" } = await place.use((client) =>
     client.show(ticket, { patch: true })
   );
-  return { files, parts: patch.split(/^(?=diff --git )/m).map((part) => Buffer.from(part)) };
+  return { files, parts: patch.split(/(?<=\n)(?=diff --git )/).map((part) => Buffer.from(part)) };
 }
 
 /** The clone's work since it left the branch, committed or not. An open merge brings the branch's files. */
@@ -45,8 +45,7 @@ async function diffOfEdits({ run: { target } }: Delivery, clone: string): Promis
   return await diffOfClone(clone, base);
 }
 
-function saveDiff({ run, record }: Delivery, clone: string, { parts }: Diff): void {
-  const redact = redactorFor(privateIn(run.source, clone).secrets);
+function saveDiff({ record }: Delivery, { parts }: Diff, redact: Redact): void {
   let size = 0;
   const kept = parts.filter(({ length }) =>
     length <= MAX_FILE_BYTES && (size += length) <= MAX_DIFF_BYTES
@@ -64,8 +63,9 @@ async function changesOf(delivery: Delivery, clone: string, task: Task | null): 
   const diff = isOfTicket
     ? await diffOfTicket(delivery, task.tickets.at(-1)!.ticket)
     : await diffOfEdits(delivery, clone);
-  saveDiff(delivery, clone, diff);
-  const { files } = diff;
+  const redact = redactorFor(privateIn(delivery.run.source, clone).secrets);
+  saveDiff(delivery, diff, redact);
+  const files = diff.files.map((file) => ({ ...file, path: redact(file.path) }));
   const failed = task?.tickets.find(({ state }) => state === "failed");
   const before = failed &&
     new Set((await diffOfTicket(delivery, failed.ticket)).files.map(({ path }) => path));

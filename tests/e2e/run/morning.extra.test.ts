@@ -89,6 +89,16 @@ scenario("a job is undone and sent back with a note, twice, by its id", async ()
   assert.equal(world.show("next"), "three");
 });
 
+scenario("a secret in a file or in its name is not kept for the review", async () => {
+  const token = `ghp_${"a1B2c3D4e5F6".repeat(3)}`;
+  const world = await night(`echo ${token} > ${token}; echo Why > .agentq-blocked`);
+  await world.enqueue("a");
+  const { a } = await world.run(1);
+  const { stdout } = await world.follow("agentq report --out ~/page && /bin/cat ~/page");
+  assert.match(stdout, /Why/);
+  assert.ok(a.changes.fileCount === 1 && !(stdout + JSON.stringify(a.changes)).includes(token));
+});
+
 scenario("a job is approved by its id", async () => {
   const world = await night("touch risky", { settings: { review: ["/risky"] } });
   await world.enqueue("a");
