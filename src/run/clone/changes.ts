@@ -6,7 +6,7 @@ import { mergeBases } from "../../git/history/history.ts";
 import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { failureReason } from "../../queuefs/worker/reason.ts";
-import { type Redact, redactorFor } from "../../secrets/redactor.ts";
+import { redactorFor } from "../../secrets/redactor.ts";
 import { privateIn } from "../agent/agent.ts";
 import { logPathOf } from "../agent/logs.ts";
 import type { Delivery } from "../job/delivery.ts";
@@ -45,7 +45,7 @@ async function diffOfEdits({ run: { target } }: Delivery, clone: string): Promis
   return await diffOfClone(clone, base);
 }
 
-function saveDiff({ record }: Delivery, { parts }: Diff, redact: Redact): void {
+function saveDiff({ record }: Delivery, { parts }: Diff, redact: (text: string) => string): void {
   let size = 0;
   const kept = parts.filter(({ length }) =>
     length <= MAX_FILE_BYTES && (size += length) <= MAX_DIFF_BYTES
