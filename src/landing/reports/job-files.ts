@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { spell } from "../../advice/spell.ts";
 import { quotePath } from "../../git/paths/path-quote.ts";
 import { counted } from "../../platform/format.ts";
+import { groupBy } from "../../platform/group-by.ts";
 import { byteString } from "../../platform/fs/path-bytes.ts";
 import { clip, fitting, sizeOf } from "./fit.ts";
 import { type Markup, markup } from "./html.ts";
@@ -65,7 +66,9 @@ export function fileList(job: JobRow, files: readonly File[], diffs: Map<File, D
 /** Each file's part of a unified diff, by what follows `diff --git` in its first line. */
 function partsOf(diff: string): Map<string, string> {
   const parts = `\n${diff}`.split("\ndiff --git ").slice(1);
-  return new Map(parts.map((part) => [part.split("\n", 1)[0]!, part]));
+  // A file that became a link has two parts.
+  const byHeader = groupBy(parts, (part) => part.split("\n", 1)[0]!);
+  return new Map([...byHeader].map(([header, some]) => [header, some.join("\ndiff --git ")]));
 }
 
 function headerOf({ path }: File): string {

@@ -50,7 +50,7 @@ const asTitle = (line: string): string =>
 export function titleOfText(
   id: string,
   data: Uint8Array,
-  ids?: ReadonlySet<string>,
+  ids?: Pick<ReadonlySet<string>, "has">,
 ): string | null {
   const text = new TextDecoder().decode(data);
   const skipped = afterLines(text)

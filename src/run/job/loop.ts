@@ -57,10 +57,8 @@ export async function deliver(delivery: Delivery): Promise<Exit> {
   const after = await readDependencies(run, landing, { id: record.id, text, isNew }, signal);
   for (const warning of after.warnings) delivery.tell("warn", warning);
   const { title } = readJob(record.id, text, after.lines);
-  if (record.title !== title) {
-    saveText(record, text);
-    record.update({ title });
-  }
+  if (record.title !== title) record.update({ title });
+  saveText(record, text);
 
   const met = new Map<string, number>();
   for (let task = await readTask();;) {

@@ -18,16 +18,16 @@ export function retryCommand({ queue, id, failed }: JobReport, where: string, no
 }
 
 export function actionsOf(job: JobReport, where: string): Action[] {
-  const { id, queue, state, outcome, command, failed, blocked, isReverted } = job;
+  const { id, queue, state, outcome, command, failed, blocked, canBeSentBack } = job;
   const key = { key: id, branch: job.branch ?? undefined };
   const actions: Record<string, string | false | null> = {
     "Undo it": state === "landed" && spell("revert", key),
     "Read and approve it": outcome === "approval" && spell("approve", key),
-    "Next": state !== "landed" && outcome !== "approval" && !isReverted && command,
+    "Next": state !== "landed" && outcome !== "approval" && !canBeSentBack && command,
     "Answer it": blocked !== null && retryCommand(job, where, "ANSWER"),
     "Try it again": blocked === null && failed !== null && state !== "landed" &&
       retryCommand(job, where),
-    "Send it back": isReverted && retryCommand(job, where, "WHY"),
+    "Send it back": canBeSentBack && retryCommand(job, where, "WHY"),
     "Stop it": outcome === "unfinished" &&
       `agentq queue cancel --running${where} -- ${shellWord(queue)} ${shellWord(id)}`,
   };

@@ -9,7 +9,7 @@ import type { Entry } from "./listing.ts";
 import { marksOf } from "./marks.ts";
 import type { JobReport, RunDocument } from "./schema.ts";
 
-function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobReport {
+function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: number): JobReport {
   const { id, queue, place, record, letter, task } = entry;
   const job = record?.job ?? NEW_JOB;
   const view = viewOf(job, place, task, since);
@@ -24,7 +24,7 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
   return {
     ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
     title: record?.title ?? entry.listed ??
-      (entry.data ? titleOfText(id, entry.data, ids) : task?.title ?? null),
+      (entry.data ? titleOfText(id, entry.data, newest) : task?.title ?? null),
     command: view.command ??
       (isOfTask ? spell("show", { key: id, branch: branch ?? undefined }) : null),
     clone: job.clone ?? job.earlier?.clone ?? null,
@@ -38,7 +38,8 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
     marks: marksOf(job),
     summary: job.summaries.join("\n\nLater:\n") || output,
     branch,
-    isReverted: task?.state === "reverted",
+    canBeSentBack: task?.state === "reverted" && newest.get(id) === entry &&
+      record !== undefined && fs.existsSync(logPathOf(record, "txt")),
     activity: isRunning ? output?.split("\n").at(-1) ?? null : null,
     lastWords: output,
     log: log !== undefined && fs.existsSync(log) ? log : null,
@@ -47,8 +48,8 @@ function reportOf(entry: Entry, ids: ReadonlySet<string>, since: number): JobRep
 
 /** @param since a landing before this time counts as an earlier one */
 export function reportsOf(entries: readonly Entry[], since = 0): JobReport[] {
-  const ids = new Set(entries.map(({ id }) => id));
-  return entries.map((entry) => reportOf(entry, ids, since));
+  const newest = new Map(entries.map((entry) => [entry.id, entry]));
+  return entries.map((entry) => reportOf(entry, newest, since));
 }
 
 export const documentOf = (jobs: JobReport[]): RunDocument => ({

@@ -22,7 +22,8 @@ export const jobReport = z.object({
   ]),
   branch: z.nullable(z.string()),
   task: z.nullable(z.int()),
-  isReverted: z.boolean(),
+  /** It was reverted, and `queue failed retry` would run it again. */
+  canBeSentBack: z.boolean(),
   landedAt: z.nullable(z.number()),
   reason: z.nullable(z.string()),
   command: z.nullable(z.string()),

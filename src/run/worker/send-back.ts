@@ -7,6 +7,7 @@ import type { QueueBackend } from "../../queuefs/contract.ts";
 import { withNote } from "../../queuefs/note.ts";
 import { logPathOf } from "../agent/logs.ts";
 import { taskOrNull, withLanding } from "../job/landing.ts";
+import { retryFollowers } from "../job/parents.ts";
 import { hasLanded } from "../rules/task.ts";
 import { recordsOfQueues } from "./records.ts";
 
@@ -42,5 +43,6 @@ export async function sendBack(
   const why = `This job landed as commit ${task.landed}, and was then reverted. Do it again.`;
   const data = withNote(id, new TextEncoder().encode(text), [why, note].filter(Boolean).join("\n"));
   await backend.enqueue(queue, [{ id, data }]);
+  await retryFollowers({ backend, queues: [queue] }, id);
   return true;
 }

@@ -67,7 +67,7 @@ async function follow(world, command: string): Promise<void> {
 scenario("a job is undone and sent back with a note, twice, by its id", async () => {
   const world = await night(`case $id:$text in
     next:*) cp work next ;;
-    *"Say three"*) echo three > work ;;
+    *"Say two"*"Say three"*) echo three > work ;;
     *"was then reverted"*"Say two"*) echo two > work; touch broken; test $round = job || rm broken ;;
     *) echo one > work ;;
   esac`);
@@ -78,7 +78,10 @@ scenario("a job is undone and sent back with a note, twice, by its id", async ()
   for (const word of ["two", "three"]) {
     await follow(world, await actionOf(world, "a", "Undo it"));
     assert.deepEqual(world.files(), ["agentq.json", "list"]);
-    if (word === "three") await world.enqueue("next", "Do next\nAfter: a");
+    if (word === "three") {
+      await world.enqueue("next", "Do next\nAfter: a");
+      assert.equal((await world.run(1)).next.state, "failed");
+    }
     await follow(
       world,
       (await actionOf(world, "a", "Send it back")).replace("WHY", `'Say ${word}'`),
@@ -87,6 +90,10 @@ scenario("a job is undone and sent back with a note, twice, by its id", async ()
     assert.equal(world.show("work"), word);
   }
   assert.equal(world.show("next"), "three");
+  assert.doesNotMatch(
+    (await run(world.ada, ["run", "night", "a", "--status"])).stdout,
+    /Send it back/,
+  );
 });
 
 scenario("a secret in a file or in its name is not kept for the review", async () => {
