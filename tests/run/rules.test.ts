@@ -247,7 +247,7 @@ test("the rules import nothing but each other and zod", () => {
   for (const name of fs.readdirSync(folder)) {
     const text = fs.readFileSync(join(folder, name), "utf8");
     for (const [, path] of text.matchAll(/from "(.*)"/g)) {
-      assert.match(path, /^(\.\/\w+\.ts|zod\/mini)$/);
+      assert.match(path, /^(\.\/[\w-]+\.ts|zod\/mini)$/);
     }
     assert.doesNotMatch(text, /Date\.|performance\.|Math\.random|import\(/);
   }
