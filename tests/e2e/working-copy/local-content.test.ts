@@ -34,11 +34,10 @@ test("new content at a removed path stops a commit, and both answers work", () =
     assert.equal(git(origin, "ls-tree", "main", "local"), "");
   }));
 
-test("a new file in the place of a moved one lands once it is added", () =>
+test("a new file in the place of a moved one lands", () =>
   withWorld(async ({ ada, origin }) => {
     await ada("save Start old; git push; git mv old new; echo shim > old");
-    const stopped = await ada("agentq submit -m Move", 2);
-    await ada(`${/git add .*/.exec(stopped)![0]}; agentq submit -m Move`);
+    await ada("agentq submit -m Move");
     assert.equal(git(origin, "show", "main:old", "main:new"), "shim\nStart");
   }));
 
