@@ -100,15 +100,16 @@ test("a landing of the worktree's own excuses no old copy that lacks a colleague
     assert.match(await ada("echo Start > list; save Help help; agentq submit", 1), /old copy/);
   }));
 
-test("leftovers stop a submit until they are deleted or scrubbed", () =>
+test("an untracked leftover stops a submit once, and a staged or committed one lands", () =>
   withWorld(async ({ ada, files }) => {
     const work = "echo 1 > one; cp main.c main.c.bak; cp /bin/true a.out";
-    const stopped = await ada(`${work}; agentq submit -m One`, 1);
-    assert.match(stopped, /a.out: a compiled program.*\n.*main.c.bak: a backup file/);
-    await ada("rm a.out main.c.bak; agentq submit -m One");
-    await ada("echo 2 > two; cp two two.orig; agentq submit -m Two", 1);
-    await ada("agentq scrub; agentq submit");
-    assert.deepEqual(files(), ["one", "two"]);
+    assert.match(await ada(`${work}; agentq submit -m One`, 2), /published: a.out.*main.c.bak/);
+    await ada("rm main.c.bak; agentq submit -m One");
+    await ada("save Two two.orig; cp /bin/ls tool; git add tool; agentq submit -m Tool");
+    assert.deepEqual(files(), ["a.out", "one", "tool", "two.orig"]);
+    await ada("git rm -q tool; agentq submit -m Tidy; agentq revert 2");
+    assert.ok(files().includes("tool"));
+    await ada("cp main.c main.c.bak; agentq submit -m Again", 2);
   }));
 
 test("an old copy of a file is refused, but not from the worktree that made the changes", () =>

@@ -191,32 +191,3 @@ test("a new file accounts for one moved file", () => {
   assert.deepEqual(found(Object.fromEntries(converted), before), []);
   assert.deepEqual(found({ "index.js": "new" }, before), ["lib: the deletion of 119 files"]);
 });
-
-test("backups and rejected hunks are leftovers, but not in test data or vendored code", () => {
-  for (const path of ["a.c.bak", "src/a.c.orig", "a.c~", "src/.a.c.swp"]) {
-    assert.deepEqual(found({ [path]: "1" }), [`${path}: a backup file`]);
-  }
-  assert.deepEqual(found({ "a.rej": "1" }), ["a.rej: the rejected part of a patch"]);
-  for (const path of ["cmd/testdata/a.orig", "tests/a.rej", "vendor/x/Cargo.toml.orig", "bak.c"]) {
-    assert.deepEqual(found({ [path]: "1" }), [], path);
-  }
-  assert.deepEqual(found({ "a.bak": "2" }, { "a.bak": "1" }), []);
-});
-
-test("a compiled program is a leftover if it is executable", () => {
-  for (const start of ["7f454c460201", "cffaedfe0700", "4d5a90000300"]) {
-    const program = Buffer.from(start, "hex");
-    assert.deepEqual(found({ "a.out": program }, {}, 0o100755), ["a.out: a compiled program"]);
-    assert.deepEqual(found({ "a.out": program }), []);
-    assert.deepEqual(found({ "test/a.out": program }, {}, 0o100755), []);
-  }
-  assert.deepEqual(found({ run: "#!/bin/sh\n" }, {}, 0o100755), []);
-});
-
-test("a token in a backup is a finding of its own", () => {
-  const url = ["postgresql:", `app:${secret}@db/app`].join("//");
-  assert.deepEqual(found({ "a.bak": url }), [
-    "a.bak: a backup file",
-    "a.bak:1: a password in a URL",
-  ]);
-});

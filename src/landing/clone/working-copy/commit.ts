@@ -28,6 +28,7 @@ import { withHookChanges } from "./hook-changes.ts";
 import { commitHooks, type Draft, type HookOptions } from "./hooks.ts";
 import { identityLine, signIfConfigured, withoutDate } from "./identity.ts";
 import { noteLeftOut } from "./left-out.ts";
+import { noteLeftovers } from "./leftovers.ts";
 import { refuseConflictMarkers, refuseUntouchedConflicts } from "./markers.ts";
 import { combine, pathInClone, refuseUnknownPaths, selector } from "./named-paths.ts";
 import { forgetDeletedOutputs, trackOutput } from "./output-records.ts";
@@ -50,7 +51,7 @@ export interface CommitOptions extends HookOptions {
   readonly paths?: readonly string[] | undefined;
   /** Skip the commit hooks. */
   readonly noVerify?: boolean | undefined;
-  /** For a commit that is published at once: leave out likely accidents, and refuse conflicts that nobody has touched. */
+  /** For a commit that is published at once: leave out likely accidents, ask about leftovers, and refuse conflicts that nobody has touched. */
   readonly cautious?: boolean | undefined;
   /** The ids of findings that are committed although they look like accidents. */
   readonly accepts?: readonly string[] | undefined;
@@ -110,11 +111,15 @@ export async function commit(
     const reading = { index, committed: base.leaves, named, cautious, accepts: options.accepts };
     const isRead = selects ?? options.resolved;
 
+    const untrackedAmong = (entries: readonly IndexEntry[]): IndexEntry[] =>
+      changedLeaves(index.entries, entries).flatMap(({ before, after }) => before ? [] : after!);
+
     /** Null if there is nothing to commit. */
     const stage = (): Draft | null => {
       const result = collectChanges(repository, copy, { ...reading, selects: isRead });
       staged = result.entries;
-      refuseUndecided(repository, result.undecided);
+      const leftovers = cautious ? noteLeftovers(gitDir, files, untrackedAmong(staged)) : [];
+      refuseUndecided(repository, { ...result.undecided, leftovers });
       pruneUnignored(gitDir, files, index.entries);
       noteLeftOut(gitDir, result.leftOut);
       for (const { path, isCurrent } of result.outputs) {

@@ -14,6 +14,8 @@ export interface Undecided extends Contradictions {
   readonly unignored: readonly string[];
   /** The files that are new or have changed, but cannot be read. */
   readonly unreadable: readonly string[];
+  /** The untracked backups and compiled programs that no commit has asked about yet. */
+  readonly leftovers?: readonly string[];
 }
 
 export const NOTHING_UNDECIDED: Undecided = {
@@ -42,7 +44,7 @@ export function refuseUndecided(repository: Repository, undecided: Undecided): v
 
 function questionsOn(
   { workTree, commonDir }: Repository,
-  { removals, executables, unignored, unreadable }: Undecided,
+  { removals, executables, unignored, unreadable, leftovers = [] }: Undecided,
 ): Question[] {
   const files = executables.map((path) => shellPath(`${byteString(workTree!)}/${path}`));
   return [{
@@ -77,6 +79,13 @@ function questionsOn(
     answers: [
       "Give this user permission to read the file.",
       "Only if it is not part of your change, restore it, or list a new file in .gitignore.",
+    ],
+  }, {
+    paths: leftovers,
+    problem: `A backup or a compiled program would be published: ${listPaths(leftovers)}.`,
+    answers: [
+      "If such a file is left over, delete it, or list it in .gitignore.",
+      "If it is part of your change, keep it. This is asked only once.",
     ],
   }];
 }
