@@ -112,6 +112,18 @@ test("an untracked leftover stops a submit once, and a staged or committed one l
     await ada("cp main.c main.c.bak; agentq submit -m Again", 2);
   }));
 
+test("a checkout with CRLF stops a commit, but a file that was converted by hand lands", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada("save Start list other; git push; rm list; git -c core.autocrlf=true checkout list");
+    await ada("touch -t 202001010000 list; git -c core.autocrlf=true add list; touch list new");
+    const stopped = await ada("agentq submit -m New", 2);
+    await ada(`${/git config .*/.exec(stopped)![0]}; agentq submit -m New`);
+    assert.equal(git(origin, "diff", "--name-only", "main~", "main"), "new");
+    await ada("git config core.autocrlf false; rm list; git checkout list");
+    await ada("printf 'Start\\r\\n' > other; agentq submit -m Convert");
+    assert.equal(git(origin, "diff", "--name-only", "main~", "main"), "other");
+  }));
+
 test("an old copy of a file is refused, but not from the worktree that made the changes", () =>
   withWorld(async ({ ada, ben, origin }) => {
     await ada("save Start list; git push");

@@ -14,6 +14,8 @@ export interface Undecided extends Contradictions {
   readonly unignored: readonly string[];
   /** The files that are new or have changed, but cannot be read. */
   readonly unreadable: readonly string[];
+  /** The files that were checked out with CRLF by a setting that is missing here. */
+  readonly converted: readonly string[];
   /** The untracked backups and compiled programs that no commit has asked about yet. */
   readonly leftovers?: readonly string[];
 }
@@ -23,6 +25,7 @@ export const NOTHING_UNDECIDED: Undecided = {
   executables: [],
   unignored: [],
   unreadable: [],
+  converted: [],
 };
 
 interface Question {
@@ -44,7 +47,7 @@ export function refuseUndecided(repository: Repository, undecided: Undecided): v
 
 function questionsOn(
   { workTree, commonDir }: Repository,
-  { removals, executables, unignored, unreadable, leftovers = [] }: Undecided,
+  { removals, executables, unignored, unreadable, converted, leftovers = [] }: Undecided,
 ): Question[] {
   const files = executables.map((path) => shellPath(`${byteString(workTree!)}/${path}`));
   return [{
@@ -79,6 +82,13 @@ function questionsOn(
     answers: [
       "Give this user permission to read the file.",
       "Only if it is not part of your change, restore it, or list a new file in .gitignore.",
+    ],
+  }, {
+    paths: converted,
+    problem: `Only CRLF line endings differ in ${listPaths(converted)}.`,
+    answers: [
+      "If git on Windows has checked these files out, run: git config core.autocrlf true",
+      `If the branch should have CRLF, run: ${gitAdd(converted)}`,
     ],
   }, {
     paths: leftovers,
