@@ -1,12 +1,14 @@
 /** The step that submits the agent's work. It ends with the event `submitted` or `stopped`. */
 import { spell } from "../../advice/spell.ts";
 import { type AgentqError, type ErrorCode, isAgentqError } from "../../errors.ts";
+import { listPaths } from "../../git/paths/path-quote.ts";
 import {
   splitReport,
   type TaskStatusDocument,
 } from "../../landing/client/commands/presentation.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { onAllowedBranch } from "../clone/own-branch.ts";
+import { keptAfterScrub } from "../clone/scrubbed.ts";
 import { workOutsideHead } from "../clone/stray-work.ts";
 import { NO_CHANGE, type Stop } from "../rules/events.ts";
 import { newestTicket } from "../rules/task.ts";
@@ -95,6 +97,12 @@ export async function submit(delivery: Delivery, task: Task): Promise<Task> {
   if (strays.length > 0) {
     const reason = `nothing was submitted, because the agent left work in ${strays.join(", ")}`;
     return await end({ kind: "strays", reason }, task);
+  }
+  const kept = isSubmitted ? [] : inClone(clone, keptAfterScrub);
+  if (kept.length > 0) {
+    const reason = `the agent has kept ${listPaths(kept)}, which the guard refuses. ` +
+      "A submit would leave that out";
+    return await end({ kind: "question", reason }, task);
   }
   if (task === null && !isEdited && head === job.round?.tip) return await end(UNCHANGED, task);
   await delivery.assertHeld();

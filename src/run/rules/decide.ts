@@ -131,7 +131,7 @@ function answer(news: Outcome | Stop, facts: Facts): Step | null {
     case "finding":
       return mayRepair(facts, false)
         ? { do: "start" }
-        : giveUp("failed", news.reason, news.command);
+        : giveUp(news.needsScrub ? "held" : "failed", news.reason, news.command);
     case "strays":
     case "title":
       if (!job.asked.includes(news.kind)) return { do: "start" };

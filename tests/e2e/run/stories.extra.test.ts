@@ -60,6 +60,28 @@ scenario(
   },
 );
 
+scenario("no job lands without a file that its agent keeps", async () => {
+  const world = await night(`touch $id; case $id:$round in
+    library:*) cp /bin/true lib.so ;;
+    ignored:repair) echo .netrc > .gitignore ;;
+    *) echo "machine example.com" > .netrc; PATH=/usr/bin git add .netrc ;;
+  esac
+  test $id:$round != kept:repair || PATH=/usr/bin git reset -q`);
+  for (const id of ["library", "kept", "ignored"]) await world.enqueue(id);
+  const { kept } = await world.run(1);
+  assert.equal(kept.state, "needs-person");
+  assert.match(kept.reason, /has kept \.netrc/);
+  assert.deepEqual(world.files(), [
+    ".gitignore",
+    "agentq.json",
+    "ignored",
+    "lib.so",
+    "library",
+    "list",
+  ]);
+  assert.equal(world.runs().length, 6);
+});
+
 scenario("a finding goes back to the agent, and is never accepted", async () => {
   const key = `ghp_${"a1B2c3D4e5F6".repeat(3)}`;
   const world = await night(`case $id:$round in
@@ -73,6 +95,7 @@ scenario("a finding goes back to the agent, and is never accepted", async () => 
   assert.deepEqual(world.runs(), ["fixed job", "fixed repair", "kept job", "kept repair"]);
   assert.deepEqual([await world.keys(), world.show("fixed")], [["fixed"], "clean"]);
   assert.match(jobs.title.reason, /has a secret/);
+  assert.equal(jobs.kept.state, "needs-person");
   const asked = await world.follow(jobs.kept.command);
   const answer = /agentq submit [^\n]*--accept[^\n]*/.exec(asked.stderr);
   assert.equal((await world.follow(answer?.[0] ?? assert.fail(asked.stderr))).status, 0);

@@ -1,0 +1,27 @@
+/** Finds the files that a job would lack because `scrub` has taken them out of its commits. */
+import { join } from "node:path";
+import { readIndex } from "../../git/index/index-file.ts";
+import { expandTree } from "../../git/index/tree-leaves.ts";
+import { parseCommit } from "../../git/objects/commit.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import { headTree } from "../../git/worktree/status.ts";
+import { collectChanges } from "../../landing/clone/working-copy/changes.ts";
+import { openWorkingCopy } from "../../landing/clone/working-copy/state.ts";
+import { readMoves } from "../../landing/integrate/provenance/moves.ts";
+import { treePaths } from "../../merge/tree-paths.ts";
+
+/** Those that the agent has neither deleted, ignored nor made harmless, as byte strings. */
+export function keptAfterScrub(clone: Repository): string[] {
+  const { objects, gitDir } = clone;
+  const scrubbed = readMoves(clone).filter(({ is }) => is === "scrub")
+    .map(({ old }) => parseCommit(objects.read(old!).data, old!).tree);
+  if (scrubbed.length === 0) return [];
+  const { leftOut } = collectChanges(clone, openWorkingCopy(clone), {
+    index: readIndex(join(gitDir, "index"), objects),
+    committed: expandTree(objects, headTree(clone)).leaves,
+    cautious: true,
+    onBlob() {},
+  });
+  const trees = treePaths(objects);
+  return leftOut.filter((path) => scrubbed.some((tree) => trees.at(tree, path).mode !== 0));
+}
