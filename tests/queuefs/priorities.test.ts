@@ -195,7 +195,8 @@ test("the command keeps logs, counters and dead letters for each queue", () => {
   assert.deepEqual(counts(run("agentq queue metrics")), counts(lines));
   assert.equal(run("cat order"), "high\nlow\nhigh\n");
   assert.match(run("cat errors"), /a in low: moved to the dead letters/);
-  assert.deepEqual(["high", "low"].map((q) => readdirSync(join(cwd, "logs", q)).length), [2, 1]);
+  assert.deepEqual(["high", "low"].map((q) => readdirSync(join(cwd, "logs", q)).length), [3, 2]);
+  assert.match(run("cat logs/low/.gitignore"), /^\/\*\.log$/m);
   assert.match(run("agentq queue wait high,low --fail-on-dead-letters", 1), /low is complete, but/);
   assert.match(run("agentq queue work high,high -- true", 64), /"high" is named twice/);
   assert.match(run("agentq queue wait high,", 64), /"" is not a queue name/);

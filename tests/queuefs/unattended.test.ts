@@ -27,7 +27,7 @@ function failBad({ id }) {
 }
 
 const logsIn = (directory) =>
-  readdirSync(join(directory, "q")).sort().map((name) => [
+  readdirSync(join(directory, "q")).filter((name) => name !== ".gitignore").sort().map((name) => [
     name.replace(/\d{8}T\d{9}Z/, "TIME"),
     readFileSync(join(directory, "q", name), "utf8"),
   ]);

@@ -16,6 +16,11 @@ export function makeLogDirectory(directory: string): void {
   try {
     fs.mkdirSync(directory, { recursive: true });
     fs.accessSync(directory, fs.constants.W_OK | fs.constants.X_OK);
+    // A log may quote the whole job, and its folder is often in a clone.
+    const rules = join(directory, ".gitignore");
+    if (!fs.existsSync(rules)) {
+      fs.writeFileSync(rules, "# The logs of jobs are private.\n/.gitignore\n/*.log\n");
+    }
   } catch (error) {
     throw ioError("write logs to", directory, error);
   }

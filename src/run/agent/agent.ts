@@ -9,8 +9,6 @@ import { PRIVATE_STORES } from "../../landing/checks/installs/shared-stores.ts";
 import { splitBlocks } from "../../landing/checks/runs/output.ts";
 import { branchConfigAt } from "../../landing/settings/branch-config.ts";
 import { secretSettingsAt } from "../../landing/settings/secret-settings.ts";
-import { absolutePath } from "../../platform/fs/directory.ts";
-import { writingTo } from "../../platform/fs/durable.ts";
 import { commandHandler } from "../../queuefs/command-handler.ts";
 import type { Job } from "../../queuefs/contract.ts";
 import {
@@ -34,16 +32,6 @@ import type { Run } from "../worker/run.ts";
 import type { Source } from "../clone/source.ts";
 
 const MAX_SHOWN = 8000;
-
-/** A log may quote the whole job, and its folder is often in the caller's clone. */
-function ignoreLogs(directory: string): void {
-  const file = join(directory, ".gitignore");
-  writingTo(file, () => {
-    if (fs.existsSync(file)) return;
-    fs.mkdirSync(directory, { recursive: true });
-    fs.writeFileSync(file, "# The logs of agents are private.\n/.gitignore\n/*.log\n");
-  });
-}
 
 /** The secrets that an agent can find in its environment, its login and its local files, and the paths of those. */
 export function privateIn(
@@ -158,7 +146,6 @@ export async function startAgent(
       return agent?.onOutput?.(chunk, from);
     },
   });
-  if (agent?.logDir !== undefined) ignoreLogs(join(absolutePath(agent.logDir), context.queue!));
   // A worker may have died before it could read the last one.
   takeBlockedText(clone);
   log.mark(`start ${job.runs}`);
