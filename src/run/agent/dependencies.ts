@@ -6,9 +6,8 @@ import fs from "node:fs";
 import { isAbsolute, join } from "node:path";
 import { attempt } from "../../errors.ts";
 import { openRepository } from "../../git/repository/repository.ts";
-import { hasUnstagedWork } from "../../landing/client/commands/warm/by-products.ts";
+import { hasUnstagedWork, USUAL_FOLDERS } from "../../landing/client/commands/warm/by-products.ts";
 import { installHere } from "../../landing/client/commands/warm/install-here.ts";
-import { USUAL_FOLDERS } from "../../landing/client/commands/warm/steps.ts";
 import { branchConfigAt } from "../../landing/settings/branch-config.ts";
 import { failureReason, PauseRequest } from "../../queuefs/worker/reason.ts";
 import { endProcesses, MARK } from "./processes.ts";
@@ -52,11 +51,12 @@ export async function provideDependencies(
     const config = attempt(() => branchConfigAt(repository.objects, job.tip));
     const hasEdits = job.round?.cause !== "job" || !job.isNewRound;
     if (!config?.setup || hasEdits && namesFileIn(clone, config.sandbox)) return "";
-    // An install could undo those edits.
+    // An install could overwrite those edits.
     if (hasUnstagedWork(repository, USUAL_FOLDERS)) return NOT_INSTALLED;
     const { report } = await installHere(repository, config, {
       ...{ state, url, signal, warn, env: { ...NO_HOOKS, [MARK]: clone } },
-      worktree: "job",
+      // The agent has made its commits without this install.
+      hasCommits: false,
       onStart: (command) => options.onProgress?.({ kind: "line", id, text: `running ${command}` }),
     });
     if (report !== "") warnOfFailure(report);

@@ -122,32 +122,35 @@ scenario("the programs in a copy of pnpm's packages lead to the worktree", async
   assert.equal(read(main, "node_modules/.bin/tool"), `${fs.realpathSync(main.dir)}\n`);
 });
 
-scenario("nothing that an install writes can land, and the user's edits stay", async () => {
-  const { main, worktree } = project({
-    files: { ".gitignore": "!kept.js\n", clean: "1", edited: "1" },
-    script: "echo 2 | tee clean edited kept.js npm-shrinkwrap.json; mkdir gen; touch 'gen/a [b]'",
-  });
-  const clean = worktree();
-  write(main.dir, "edited", "mine");
-  write(main.dir, "new", "");
-  await here(main);
-  write(main.dir, "gen/own", "");
-  assert.deepEqual([read(main, "clean"), read(main, "edited")], ["1", "mine"]);
-  assert.equal(read(main, ".git/agentq-undone/edited"), "2\n");
-  const { error } = await runJson(main, ["commit", "-m", "Work"], 2);
-  assert.deepEqual(error.details.paths, ["kept.js", "gen/a [b]"]);
-  for (const path of error.details.paths) fs.rmSync(join(main.dir, path));
-  await runJson(main, ["commit", "-m", "Work"]);
-  assert.equal(git(main.dir, "show", "--format=", "--name-only"), "edited\ngen/own\nnew");
+scenario(
+  "an install's changes stay beside edits, and cannot land from a clean worktree",
+  async () => {
+    const { main, worktree } = project({
+      files: { ".gitignore": "!kept.js\n", clean: "1", edited: "1" },
+      script: "echo 2 | tee clean edited kept.js npm-shrinkwrap.json; mkdir gen; touch 'gen/a [b]'",
+    });
+    const clean = worktree();
+    write(main.dir, "edited", "mine");
+    write(main.dir, "new", "");
+    await here(main);
+    write(main.dir, "gen/own", "");
+    assert.deepEqual([read(main, "clean"), read(main, "edited")], ["2\n", "2\n"]);
+    assert.equal(read(main, ".git/agentq-undone/edited"), "mine");
+    const { error } = await runJson(main, ["commit", "-m", "Work"], 2);
+    assert.deepEqual(error.details.paths, ["kept.js", "gen/a [b]"]);
+    for (const path of error.details.paths) fs.rmSync(join(main.dir, path));
+    await runJson(main, ["commit", "-m", "Work"]);
+    assert.equal(git(main.dir, "show", "--format=", "--name-only"), "clean\nedited\ngen/own\nnew");
 
-  await here(clean);
-  write(clean.dir, "gen/later", "");
-  await runJson(clean, ["commit", "-m", "More"]);
-  assert.equal(git(clean.dir, "show", "--format=", "--name-only"), "gen/later");
-  write(clean.dir, "kept.js", "3");
-  const changed = await runJson(clean, ["commit", "-m", "Change"], 2);
-  assert.deepEqual(changed.error.details.paths, ["kept.js"]);
-});
+    await here(clean);
+    write(clean.dir, "gen/later", "");
+    await runJson(clean, ["commit", "-m", "More"]);
+    assert.equal(git(clean.dir, "show", "--format=", "--name-only"), "gen/later");
+    write(clean.dir, "kept.js", "3");
+    const changed = await runJson(clean, ["commit", "-m", "Change"], 2);
+    assert.deepEqual(changed.error.details.paths, ["kept.js"]);
+  },
+);
 
 scenario("a user's file in a large folder that the install has made is committed", async () => {
   const { main } = project({ script: "mkdir many; touch $(seq -f many/%g 101)" });
@@ -155,6 +158,29 @@ scenario("a user's file in a large folder that the install has made is committed
   write(main.dir, "many/own", "");
   await runJson(main, ["commit", "-m", "Work"]);
   assert.equal(git(main.dir, "show", "--format=", "--name-only"), "many/own");
+});
+
+scenario("a lock file that the install updates is committed with its staged manifest", async () => {
+  const { main } = project({ script: `cp package.json ${LOCK}` });
+  write(main.dir, "package.json", '{"name": "shop"}');
+  git(main.dir, "add", "package.json");
+  await here(main);
+  await runJson(main, ["commit", "-m", "Work"]);
+  assert.equal(git(main.dir, "show", "--format=", "--name-only"), `${LOCK}\npackage.json`);
+});
+
+scenario("a cache that is not ignored hides no file of any worktree", async () => {
+  const setup = { run: "mkdir -p assets; touch assets/font", inputs: [LOCK] };
+  const { main, worktree } = project({
+    settings: { install: undefined, setup, cache: ["assets"] },
+  });
+  const other = worktree();
+  await here(other);
+  for (const agent of [main, other]) {
+    write(agent.dir, "assets/logo", "");
+    await runJson(agent, ["commit", "-m", "Work"]);
+    assert.equal(git(agent.dir, "show", "--format=", "--name-only"), "assets/logo");
+  }
 });
 
 scenario("the files of an earlier install do not count as work", async () => {
@@ -169,7 +195,7 @@ scenario("the files of an earlier install do not count as work", async () => {
 });
 
 scenario(
-  "an install changes neither a resolution nor a file that is about to be added",
+  "a resolution and a file that is about to be added are saved if an install overwrites them",
   async () => {
     const { main } = project({ files: { conf: "0" }, script: "echo 0 | tee conf intended" });
     git(main.dir, "branch", "side");
@@ -181,8 +207,8 @@ scenario(
     write(main.dir, "intended", "own");
     git(main.dir, "add", "-N", "intended");
     await here(main);
-    assert.deepEqual([read(main, "conf"), read(main, "intended")], ["both", "own"]);
-    assert.equal(read(main, ".git/agentq-undone/conf"), "0\n");
+    const saved = ["conf", "intended"].map((path) => read(main, `.git/agentq-undone/${path}`));
+    assert.deepEqual(saved, ["both", "own"]);
   },
 );
 
@@ -199,7 +225,7 @@ scenario("a setup runs in the branch's sandbox, and keeps no link to a store", a
   assert.deepEqual([await outcomes(main), await outcomes(main)], ["installed", "up-to-date"]);
   fs.appendFileSync(join(main.dir, "deps/package"), "2");
   assert.deepEqual([read({ dir: store }, "package"), read(main, "deps/box")], ["1", "yes\n"]);
-  assert.equal(changes(main).trim(), "M agentq.json");
+  assert.equal(changes(main).trim(), "M agentq.json\n?? deps/");
 });
 
 scenario("a file that the install makes from a commit of the worktree stops the next", async () => {

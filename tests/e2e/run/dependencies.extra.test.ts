@@ -23,15 +23,15 @@ scenario("each agent and the caller's hook find whole packages, which do not lan
   assert.equal(fs.readFileSync(join(world.marks, "linted"), "utf8").match(/pre-commit/g).length, 2);
 });
 
-scenario("an install whose files would land is taken back whole", async () => {
+scenario("an install's unignored files stay out of a job, and its packages stay", async () => {
   const world = await night(
-    `test "$(echo *)" = "agentq.json list" || exit 65
-    mkdir many; touch same; echo own > many/own`,
-    withSetup("mkdir -p node_modules many/empty; touch node_modules/a same stamp many/1"),
+    `test -e node_modules/a || exit 65
+    echo own > many/own`,
+    withSetup("mkdir -p node_modules many/empty; touch node_modules/a stamp many/1"),
   );
   await world.enqueue("a");
   await world.run();
-  assert.deepEqual(world.files(), ["agentq.json", "list", "many/own", "same"]);
+  assert.deepEqual(world.files(), ["agentq.json", "list", "many/own"]);
 });
 
 scenario("a job's file lands in a cache that is not ignored", async () => {
@@ -48,7 +48,8 @@ scenario("a job's file lands in a cache that is not ignored", async () => {
 
 scenario("no install runs over the edits of a job that goes on", async () => {
   const world = await night(
-    "if once paused; then rm list; echo own > conf; exit 75; fi",
+    `if once paused; then rm list; echo own > conf; exit 75; fi
+    case $text in *"No ignore rule covers conf"*) PATH=/usr/bin git add conf ;; esac`,
     withSetup("test -e list || echo new > list; echo default > conf"),
   );
   await world.enqueue("a");

@@ -3,31 +3,32 @@
  *
  *   a tracked file that it has changed   is restored, and the changed version goes into the git directory
  *   a new lock file                      is removed, because its user may want to commit one later
- *   a cache or a nested repository       is listed in `info/exclude`
+ *   a file among the packages            stays out, however it changes
  *   another new file that is not ignored stays out while it is unchanged, and then stops a commit
  *
- * Beside work, such a file may have been generated from it, so it stops a commit at once.
- *
- * A job's agent has not asked for the install, and nothing would tell its own files from those. So there, an install
- * that leaves any is taken back whole. A part of it would look complete.
+ * Beside work, what it writes may follow from that work, as a lock file follows from its manifest. So nothing is
+ * restored there, and such a new file stops a commit at once.
  */
-import fs from "node:fs";
-import { dirname, join } from "node:path";
+import type { Buffer } from "node:buffer";
+import { join } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import { attempt } from "../../../../errors.ts";
 import { writeLeaf } from "../../../../git/checkout/checkout-write.ts";
-import { readSparseIndex } from "../../../../git/index/index-file.ts";
+import { readIndex, readSparseIndex } from "../../../../git/index/index-file.ts";
+import { expandTree } from "../../../../git/index/tree-leaves.ts";
+import { changedLeaves } from "../../../../git/index/write-tree.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
-import { noteUnignored, readUnignored } from "../../../../git/worktree/unignored.ts";
-import { fileComparison, unstagedChanges } from "../../../../git/worktree/status.ts";
+import { noteLocalData, noteUnignored, readUnignored } from "../../../../git/worktree/unignored.ts";
+import { fileComparison, headTree, unstagedChanges } from "../../../../git/worktree/status.ts";
 import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
 import { pathText } from "../../../../merge/state.ts";
 import { quietly } from "../../../../platform/quietly.ts";
 import { ignoredPaths, trackedPaths } from "../../../checks/checkouts/ignored-paths.ts";
 import { pathMatcher } from "../../../settings/path-patterns.ts";
 
-/** A job's clone, or a user's worktree whose HEAD the branch has or lacks. */
-export type WorktreeKind = "job" | "on-branch" | "ahead";
+/** Where a `setup` usually installs, besides `cache`. */
+export const USUAL_FOLDERS: readonly string[] = ["node_modules", ".venv"];
 
 type Warn = (text: string) => void;
 
@@ -36,14 +37,8 @@ const UNDONE = "agentq-undone";
 const indexOf = ({ gitDir, objects }: Repository) =>
   readSparseIndex(join(gitDir, "index"), objects.format);
 
-/**
- * Lists the untracked paths, ignored or not, and apart from them the folders that it has entered.
- * An ignored folder, a cache or a nested repository is not entered.
- */
-export function untrackedIn(
-  clone: Repository,
-  cache: readonly string[],
-): { paths: string[]; folders: string[] } {
+/** Lists the untracked paths, ignored or not. An ignored folder, a cache or a nested repository is not entered. */
+export function untrackedIn(clone: Repository, cache: readonly string[]): string[] {
   const [files, tracked] = [openWorkTree(clone.workTree!), trackedPaths(clone)];
   const [isIgnored, isCache] = [ignoredPaths(clone, files.root, tracked), pathMatcher(cache)];
   const found: string[] = [];
@@ -58,14 +53,11 @@ export function untrackedIn(
       else if (!tracked.has(path)) found.push(path);
     }
   }
-  return { paths: found, folders };
+  return found;
 }
 
-const ruleFor = (path: string): string =>
-  `/${path.replace(/[\\*?[ ]/g, "\\$&").replace(/[\r\n]/g, "?")}\n`;
-
 /** Those of the paths that git does not ignore. */
-function exposedAmong(clone: Repository, paths: readonly string[]): string[] {
+export function exposedAmong(clone: Repository, paths: readonly string[]): string[] {
   if (paths.length === 0) return [];
   const files = openWorkTree(clone.workTree!);
   const isIgnored = ignoredPaths(clone, files.root);
@@ -75,36 +67,12 @@ function exposedAmong(clone: Repository, paths: readonly string[]): string[] {
   );
 }
 
-/** Makes git ignore those of the paths that it does not ignore yet. */
-export function excludeFromCommits(clone: Repository, paths: readonly string[], warn: Warn): void {
-  const files = openWorkTree(clone.workTree!);
-  const exposed = exposedAmong(clone, paths);
-  if (exposed.length === 0) return;
-  const file = join(clone.commonDir, "info", "exclude");
-  const rules = exposed.map(ruleFor);
-  const isWritten = quietly(() => {
-    fs.mkdirSync(dirname(file), { recursive: true });
-    fs.appendFileSync(file, `\n${rules.join("")}`, "latin1");
-    // An exception in a .gitignore overrides that file.
-    noteUnignored(clone.gitDir, exposedAmong(clone, exposed).flatMap(filesBelow), files);
-  });
-  warn(
-    isWritten
-      ? `no .gitignore covers ${listPaths(exposed)}, so it is now listed in ${file}`
-      : `no .gitignore covers ${listPaths(exposed)}, and ${file} is read-only. Do not commit it`,
-  );
-
-  function filesBelow(path: string): string[] {
-    if (!files.isDirectory(path)) return [path];
-    return files.list(path).flatMap(({ name }) => filesBelow(`${path}/${name}`));
-  }
-}
-
-/** Whether an untracked path is a file that a commit would take. */
-function plainFileTest(clone: Repository, cache: readonly string[]): (path: string) => boolean {
-  const files = openWorkTree(clone.workTree!);
-  const [isIgnored, isCache] = [ignoredPaths(clone, files.root), pathMatcher(cache)];
-  return (path) => !files.isDirectory(path) && !isCache(path) && !isIgnored(pathText(path));
+/** The new files that a commit would take, apart from those in a cache. */
+function newFilesIn(clone: Repository, cache: readonly string[]): string[] {
+  const [files, noted] = [openWorkTree(clone.workTree!), readUnignored(clone.gitDir)];
+  const isCache = pathMatcher(cache);
+  return exposedAmong(clone, untrackedIn(clone, cache))
+    .filter((path) => !files.isDirectory(path) && !isCache(path) && !noted.has(path));
 }
 
 /** The tracked files whose content the index lacks, apart from those in conflict. */
@@ -120,103 +88,109 @@ function editedIn(clone: Repository): string[] {
 
 /** Whether a commit would take something that the index lacks. */
 export const hasUnstagedWork = (clone: Repository, cache: readonly string[]): boolean =>
-  editedIn(clone).length > 0 || untrackedIn(clone, cache).paths.some(plainFileTest(clone, cache));
+  editedIn(clone).length > 0 || newFilesIn(clone, cache).length > 0;
+
+/** Whether the index differs from HEAD, as it also does in a conflict. */
+function hasStagedWork(clone: Repository): boolean {
+  const index = readIndex(join(clone.gitDir, "index"), clone.objects);
+  const { leaves } = expandTree(clone.objects, headTree(clone), { known: index });
+  return changedLeaves(leaves, index.entries).length > 0;
+}
+
+const contentOf = (clone: Repository, path: string): Buffer | null =>
+  attempt(() => openWorkTree(clone.workTree!).readFile(path)) ?? null;
+
+/** Keeps a version of a file in the git directory. Returns false if that fails. */
+function saveVersion({ gitDir }: Repository, path: string, content: Buffer | null): boolean {
+  const saved = openWorkTree(gitDir);
+  return content === null || quietly(() => {
+    if (saved.glance(`${UNDONE}/${path}`) !== null) saved.remove(`${UNDONE}/${path}`);
+    saved.createFile(`${UNDONE}/${path}`, content, false);
+  });
+}
+
+function restoreTracked(clone: Repository, warn: Warn): void {
+  const index = indexOf(clone);
+  const { files, objects, settings, attributes } = fileComparison(clone, clone.workTree!, index);
+  // A file with a filter, as of Git LFS, cannot be written from the index.
+  const changed = editedIn(clone).filter((path) =>
+    typeof attributes.of(path).get("filter") !== "string"
+  );
+  if (changed.length === 0) return;
+  // Its user may have saved a file during the install, so no version is lost.
+  if (!changed.every((path) => saveVersion(clone, path, contentOf(clone, path)))) {
+    return warn(`the install has changed ${listPaths(changed)}. Do not commit that`);
+  }
+  for (const path of changed) {
+    if (files.glance(path) !== null) files.remove(path);
+    const entry = index.entries.find((one) => one.path === path)!;
+    writeLeaf(files, objects, settings, attributes, entry);
+  }
+  const folder = join(clone.gitDir, UNDONE);
+  warn(`undid the install's changes of ${listPaths(changed)}. Its versions are in ${folder}`);
+}
+
+/** @param edits what the edited files held before the install */
+function reportTracked(
+  clone: Repository,
+  edits: ReadonlyMap<string, Buffer | null>,
+  warn: Warn,
+): void {
+  const changed = [...new Set([...editedIn(clone), ...edits.keys()])].filter((path) =>
+    !isDeepStrictEqual(edits.get(path), contentOf(clone, path))
+  );
+  if (changed.length === 0) return;
+  warn(`the install has changed ${listPaths(changed)}. Check that this belongs to your work`);
+  const saved = changed.filter((path) =>
+    edits.get(path) && saveVersion(clone, path, edits.get(path)!)
+  );
+  if (saved.length === 0) return;
+  warn(`your earlier version of ${listPaths(saved)} is in ${join(clone.gitDir, UNDONE)}`);
+}
 
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
- * @returns a function that returns the new untracked paths, or null if it has taken the install back
+ * @returns a function that returns the new untracked paths
  */
 export function watchByProducts(
   clone: Repository,
-  { cache, locks, worktree }: {
+  { cache, locks, hasCommits }: {
     readonly cache: readonly string[];
     readonly locks: readonly string[];
-    readonly worktree: WorktreeKind;
+    readonly hasCommits: boolean;
   },
   warn: Warn,
-): () => string[] | null {
-  const top = clone.workTree!;
-  const contentOf = (path: string) => attempt(() => openWorkTree(top).readFile(path)) ?? null;
-  const earlier = untrackedIn(clone, cache);
-  const before = new Set([...earlier.paths, ...earlier.folders]);
-  const newFiles = earlier.paths.filter(plainFileTest(clone, cache));
+): () => string[] {
+  const before = new Set(untrackedIn(clone, []));
   const conflicted = indexOf(clone).entries.filter(({ stage }) => stage > 0).map(({ path }) =>
     path
   );
-  const edits = new Map([...editedIn(clone), ...conflicted].map((path) => [path, contentOf(path)]));
-
-  function undoEdits(): void {
-    const index = indexOf(clone);
-    const { files, objects, settings, attributes } = fileComparison(clone, top, index);
-    const isChanged = (path: string): boolean => {
-      const [old, now] = [edits.get(path), contentOf(path)];
-      // A file with a filter, as of Git LFS, cannot be written from the index.
-      if (old === undefined) return typeof attributes.of(path).get("filter") !== "string";
-      return old !== null && (now === null || !old.equals(now));
-    };
-    const changed = [...new Set([...editedIn(clone), ...edits.keys()])].filter(isChanged);
-    if (changed.length === 0) return;
-    const undone = openWorkTree(clone.gitDir);
-    for (const path of changed) {
-      const [old, now] = [edits.get(path), contentOf(path)];
-      const isExecutable = ((files.glance(path)?.mode ?? 0) & 0o100) !== 0;
-      // Its user may have saved the file during the install, so no version is lost.
-      const isSaved = now === null || quietly(() => {
-        if (undone.glance(`${UNDONE}/${path}`) !== null) undone.remove(`${UNDONE}/${path}`);
-        undone.createFile(`${UNDONE}/${path}`, now, false);
-      });
-      if (!isSaved) {
-        return warn(`the install has changed ${listPaths(changed)}. Do not commit that`);
-      }
-      if (files.glance(path) !== null) files.remove(path);
-      if (old) files.createFile(path, old, isExecutable);
-      else {writeLeaf(
-          files,
-          objects,
-          settings,
-          attributes,
-          index.entries.find((one) => one.path === path)!,
-        );}
-    }
-    warn(
-      `undid the install's changes of ${listPaths(changed)}. Its versions are in ${
-        join(clone.gitDir, UNDONE)
-      }`,
-    );
-  }
+  const edits = new Map(
+    [...editedIn(clone), ...conflicted].map((path) => [path, contentOf(clone, path)]),
+  );
+  const isBesideWork = hasCommits || edits.size > 0 || hasStagedWork(clone) ||
+    newFilesIn(clone, [...USUAL_FOLDERS, ...cache]).length > 0;
 
   return () => {
-    undoEdits();
-    const files = openWorkTree(top);
-    const { paths, folders } = untrackedIn(clone, cache);
-    const isNew = (path: string): boolean => !before.has(path);
-    const newLocks = exposedAmong(
-      clone,
-      paths.filter((path) => isNew(path) && locks.includes(path)),
-    );
+    if (isBesideWork) reportTracked(clone, edits, warn);
+    else restoreTracked(clone, warn);
+    const files = openWorkTree(clone.workTree!);
+    const added = untrackedIn(clone, []).filter((path) => !before.has(path));
+    const newLocks = exposedAmong(clone, added.filter((path) => locks.includes(path)));
     newLocks.forEach((path) => files.remove(path));
-    const added = paths.filter((path) => isNew(path) && !newLocks.includes(path));
-    const isCache = pathMatcher(cache);
-    const strays = worktree === "job"
-      ? exposedAmong(clone, added).filter((path) => !isCache(path, files.isDirectory(path)))
-      : added.filter(plainFileTest(clone, cache));
-    const created = `the install has created ${listPaths(strays)}, which no .gitignore covers`;
-    if (worktree === "job" && strays.length > 0) {
-      added.forEach((path) => files.remove(path));
-      folders.filter(isNew).reverse().forEach((folder) => files.removeIfEmpty(folder));
-      warn(`${created}. That would land with the job, so the install was taken back`);
-      return null;
+    const remaining = added.filter((path) => !newLocks.includes(path));
+    const exposed = exposedAmong(clone, remaining);
+    if (exposed.length > 0) {
+      const isPackage = pathMatcher(USUAL_FOLDERS);
+      const others = exposed.filter((path) => !isPackage(path));
+      // In an agent's sandbox, the git directory may be read-only.
+      quietly(() => {
+        noteLocalData(clone.gitDir, exposed.filter((path) => isPackage(path)));
+        noteUnignored(clone.gitDir, others, isBesideWork ? undefined : files);
+      });
+      warn(`the install has created ${listPaths(exposed)}, which no .gitignore covers`);
     }
-    if (strays.length > 0) {
-      const noted = readUnignored(clone.gitDir);
-      const isBesideWork = worktree === "ahead" || edits.size > 0 ||
-        newFiles.some((path) => !noted.has(path));
-      noteUnignored(clone.gitDir, strays, isBesideWork ? undefined : files);
-      warn(created);
-    }
-    const visible = new Set(strays);
-    excludeFromCommits(clone, added.filter((path) => !visible.has(path)), warn);
-    return added;
+    return remaining;
   };
 }

@@ -2,9 +2,13 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { AgentqError, attempt } from "../../../../errors.ts";
+import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import { originUrl } from "../../../../git/transport/origin.ts";
+import { noteUnignored } from "../../../../git/worktree/unignored.ts";
+import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
 import { byteString } from "../../../../platform/fs/path-bytes.ts";
+import { quietly } from "../../../../platform/quietly.ts";
 import { copyLocalFiles, findLocalFiles } from "../../../checks/checkouts/local-files.ts";
 import { holds } from "../../../clone/tasks/holdings.ts";
 import { branchConfigAt } from "../../../settings/branch-config.ts";
@@ -12,7 +16,7 @@ import type { WarmDocument } from "../../../setup/init/schemas.ts";
 import { branchCopy } from "../../call/branch-copy.ts";
 import type { Call } from "../../call/options.ts";
 import { warnOnceInto } from "../../call/session.ts";
-import { excludeFromCommits } from "./by-products.ts";
+import { exposedAmong } from "./by-products.ts";
 import { installHere, type StepReport } from "./install-here.ts";
 import { hasPackages, placeIn, stepsOf } from "./steps.ts";
 import { readRecord } from "./record.ts";
@@ -40,7 +44,7 @@ export async function warmHere(context: Call<WarmDocument>): Promise<WarmDocumen
   const decoder = new TextDecoder();
   const { steps, report } = await installHere(clone, { ...config, sandbox }, {
     ...{ signal, warn, onStart: (command) => progress.line(`running ${command}`) },
-    worktree: isOnBranch ? "on-branch" : "ahead",
+    hasCommits: !isOnBranch,
     state: attempt(() => context.stateDirectory) ?? null,
     url: attempt(() => originUrl(clone, context.remote)) ?? null,
     onOutput: (chunk) => progress.stream(decoder.decode(chunk, { stream: true })),
@@ -73,7 +77,11 @@ function provideLocalFiles(
   const { files } = findLocalFiles(clone, missing);
   copyLocalFiles(top, files);
   const copied = files.map(({ path }) => path).filter(isThere);
-  excludeFromCommits(clone, copied.map(byteString), warn);
+  const exposed = exposedAmong(clone, copied.map(byteString));
+  if (exposed.length > 0) {
+    quietly(() => noteUnignored(clone.gitDir, exposed, openWorkTree(top)));
+    warn(`no .gitignore covers ${listPaths(exposed)} in this worktree. Do not commit it`);
+  }
   for (const path of missing.filter((one) => !copied.includes(one))) {
     warn(
       `"localFiles" names ${path}, but the clone's main worktree has no such ignored file of at most 1 MiB`,

@@ -33,10 +33,10 @@ import { copyHardLinks } from "../../../checks/installs/shared-stores.ts";
 import type { BranchConfig } from "../../../settings/branch-config.ts";
 import { locksOf } from "../../../settings/install.ts";
 import type { WarmDocument } from "../../../setup/init/schemas.ts";
-import { watchByProducts, type WorktreeKind } from "./by-products.ts";
+import { watchByProducts } from "./by-products.ts";
 import { fingerprintOf, type InstallRecord, readRecord, stateOf, writeRecord } from "./record.ts";
 import { sealedCheckouts } from "./sealed-checkouts.ts";
-import { hasPackages, placeIn, type Step, stepsOf, USUAL_FOLDERS } from "./steps.ts";
+import { hasPackages, placeIn, type Step, stepsOf } from "./steps.ts";
 
 export type StepReport = NonNullable<WarmDocument["here"]>["steps"][number];
 
@@ -45,7 +45,8 @@ export interface HereOptions {
   readonly state: string | null;
   readonly url: string | null;
   readonly signal: AbortSignal;
-  readonly worktree: WorktreeKind;
+  /** The worktree has unlanded commits, to which the files that the install writes may belong. */
+  readonly hasCommits: boolean;
   /** Changes to the commands' environment. */
   readonly env?: Env;
   readonly onOutput?: OnOutput;
@@ -170,16 +171,8 @@ async function runSteps(
   }
 
   const locks = installs.flatMap(locksOf).map(byteString);
-  const tidy = watchByProducts(
-    clone,
-    {
-      // A job may be meant to add files to a cache that is not ignored.
-      cache: options.worktree === "job" ? USUAL_FOLDERS : [...USUAL_FOLDERS, ...cache ?? []],
-      locks,
-      worktree: options.worktree,
-    },
-    options.warn,
-  );
+  const { hasCommits, warn } = options;
+  const tidy = watchByProducts(clone, { cache: cache ?? [], locks, hasCommits }, warn);
   let isCopied = false;
   try {
     for (const step of due) {
@@ -198,8 +191,7 @@ async function runSteps(
     const added = tidy();
     const place = placeIn(clone);
     const folders = due.flatMap((step) => step.folders(place));
-    if (added === null) outcomes.clear();
-    else if (!isCopied || due.length > dueOfNode.length) {
+    if (!isCopied || due.length > dueOfNode.length) {
       copyHardLinks(place, [...new Set([...folders, ...added])]);
     }
     writeRecord(clone, recordAfter(place, record, due, outcomes));

@@ -17,7 +17,7 @@ import type { BranchConfig, Setup } from "../../../settings/branch-config.ts";
 import type { Install } from "../../../settings/install.ts";
 import { pathMatcher } from "../../../settings/path-patterns.ts";
 import { isRuntimeFile } from "../../../settings/runtime-files.ts";
-import { untrackedIn } from "./by-products.ts";
+import { untrackedIn, USUAL_FOLDERS } from "./by-products.ts";
 
 export interface Step {
   /** As the settings have it. */
@@ -31,9 +31,6 @@ export interface Step {
   recipe(place: Place): string;
   script(place: Place): string;
 }
-
-/** Where a `setup` usually installs, besides `cache`. */
-export const USUAL_FOLDERS: readonly string[] = ["node_modules", ".venv"];
 
 export function placeIn({ workTree, gitDir, objects }: Repository): Place {
   const { entries } = readSparseIndex(join(gitDir, "index"), objects.format);
@@ -82,7 +79,7 @@ function stepOfSetup(clone: Repository, { run, inputs }: Setup, cache: readonly 
     folders: ({ files }) => [
       ...new Set([
         ...USUAL_FOLDERS,
-        ...untrackedIn(clone, cache).paths.filter((path) => isCache(path, files.isDirectory(path))),
+        ...untrackedIn(clone, cache).filter((path) => isCache(path, files.isDirectory(path))),
       ]),
     ],
     recipe(place) {
