@@ -10,7 +10,7 @@ import { guardedVariables } from "../../../src/secrets/placeholders.ts";
 import { dummy, TOKENS } from "../../helpers/dummy-secrets.ts";
 
 /** The findings of a commit that turns the files `before` into the files `after`. */
-function found(after, before = {}, mode = 0o100644): string[] {
+function found(after, before = {}): string[] {
   const stored = new Map();
   function write(type, data) {
     const oid = hashObject(type, data);
@@ -19,11 +19,13 @@ function found(after, before = {}, mode = 0o100644): string[] {
   }
   function tree(files) {
     const entries = [...Map.groupBy(files, ([path]) => path.split("/")[0])].map(([path, group]) =>
-      group[0][0] === path ? { path, mode, oid: write("blob", Buffer.from(group[0][1])) } : {
-        path,
-        mode: 0o40000,
-        oid: tree(group.map(([at, text]) => [at.slice(path.length + 1), text])),
-      }
+      group[0][0] === path
+        ? { path, mode: 0o100644, oid: write("blob", Buffer.from(group[0][1])) }
+        : {
+          path,
+          mode: 0o40000,
+          oid: tree(group.map(([at, text]) => [at.slice(path.length + 1), text])),
+        }
     );
     return write("tree", serializeTree(entries));
   }
