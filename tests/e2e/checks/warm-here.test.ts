@@ -96,6 +96,17 @@ scenario("it replaces only what it has installed, and nobody has changed", async
   assert.deepEqual([await outcomes(ada), read(ada, PACKAGE)], ["installed", "3"]);
 });
 
+scenario("it names a link to another worktree's packages, and advises no install", async () => {
+  const { main, worktree } = project();
+  const ada = worktree();
+  write(main.dir, PACKAGE, "mine");
+  fs.symlinkSync(join(main.dir, "node_modules"), join(ada.dir, "node_modules"));
+  const { stdout, stderr } = await run(ada, ["warm", "--here"]);
+  assert.match(stderr, /node_modules is a link to .* Remove the link/);
+  assert.doesNotMatch(stdout, /yourself/);
+  assert.equal(read(main, PACKAGE), "mine");
+});
+
 scenario("it installs where a copy would differ", async () => {
   const { main, worktree } = project();
   await runJson(main, ["warm"]);

@@ -1,7 +1,7 @@
 /** Notices that a call has replaced a lock file beside an installation, which is then out of date. */
 import { posix } from "node:path";
 import type { WriteObserver } from "../../../git/merge-state/write-observer.ts";
-import { listPaths } from "../../../git/paths/path-quote.ts";
+import { listPaths, quotePath } from "../../../git/paths/path-quote.ts";
 import type { WorkTree } from "../../../git/worktree/work-tree.ts";
 import type { Context } from "./context.ts";
 
@@ -18,14 +18,24 @@ const INSTALLED_IN: ReadonlyMap<string, string> = new Map([
   ["uv.lock", ".venv"],
 ]);
 
-/** The warning for these changed paths, if a lock file beside an installation is among them. */
+/** The warnings for those of the folders that are links. A manager follows such a link, and may empty its target. */
+export function linkWarnings(files: WorkTree, folders: readonly string[]): string[] {
+  return [...new Set(folders)].filter((path) => files.glance(path)?.isSymbolicLink()).map((path) =>
+    `${quotePath(path)} is a link to ${quotePath(files.readLink(path).toString("latin1"))}, ` +
+    "whose packages an install here would replace. Remove the link before you install."
+  );
+}
+
+/** The warnings for these changed paths, if a lock file beside an installation is among them. */
 export function installWarnings(files: WorkTree, paths: readonly string[]): string[] {
-  const stale = paths.filter((path) => {
-    const folder = INSTALLED_IN.get(posix.basename(path));
-    return folder && files.glance(path) && files.glance(posix.join(posix.dirname(path), folder));
-  });
+  const folderOf = (path: string): string =>
+    posix.join(posix.dirname(path), INSTALLED_IN.get(posix.basename(path))!);
+  const stale = paths.filter((path) =>
+    INSTALLED_IN.has(posix.basename(path)) && files.glance(path) && files.glance(folderOf(path))
+  ).sort();
+  if (stale.length === 0) return [];
   const advice = "Install the dependencies again before you build or test in this worktree.";
-  return stale.length === 0 ? [] : [`${listPaths(stale.sort())} changed. ${advice}`];
+  return [`${listPaths(stale)} changed. ${advice}`, ...linkWarnings(files, stale.map(folderOf))];
 }
 
 /** `complete` adds that warning and those of the writing to a document, and prints the ones that the caller has not had. */

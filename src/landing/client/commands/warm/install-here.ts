@@ -33,6 +33,7 @@ import { copyHardLinks } from "../../../checks/installs/shared-stores.ts";
 import type { BranchConfig } from "../../../settings/branch-config.ts";
 import { locksOf } from "../../../settings/install.ts";
 import type { WarmDocument } from "../../../setup/init/schemas.ts";
+import { linkWarnings } from "../../call/lock-files.ts";
 import { watchByProducts } from "./by-products.ts";
 import { fingerprintOf, type InstallRecord, readRecord, stateOf, writeRecord } from "./record.ts";
 import { sealedCheckouts } from "./sealed-checkouts.ts";
@@ -78,7 +79,8 @@ export async function installHere(
     const [place, record] = [placeIn(clone), readRecord(clone)];
     // One command may fill the folder of the next, so all are judged first.
     const states = steps.map((step) => stateOf(place, step, record));
-    for (const { command } of steps.filter((_, i) => states[i] === "kept")) {
+    for (const { command, folders } of steps.filter((_, i) => states[i] === "kept")) {
+      for (const text of linkWarnings(place.files, folders(place))) options.warn(text);
       if (!record.running.includes(command)) continue;
       options.warn(
         `${command} was killed here. Unless you have repeated it, its packages are incomplete`,
