@@ -415,3 +415,12 @@ scenario(
     assert.notEqual(basename(own), basename(checkoutToBe(agent, makeOrigin())));
   },
 );
+
+scenario("a suite that never ends times out behind head, and the report names sed", async () => {
+  const { agent } = project({ "suite.sh": "while echo failed; do sleep 0.1; done" });
+  agentCommit(agent, { note: "1" });
+  const flags = ["--verify-timeout", "2", "--verify-cmd", "sh suite.sh | head -1"];
+  const { reason, report } = await runJson(agent, ["try", ...flags], 1);
+  assert.equal(reason, "verify timed out");
+  assert.match(report, /sed 3q/);
+});

@@ -8,8 +8,6 @@ import { tempDir } from "../../helpers/git.ts";
 const SHELLS = [["sh"], ["bash", "--posix"], ["busybox", "sh"]]
   .filter(([name, ...flags]) => spawnSync(name, [...flags, "-c", ":"]).status === 0);
 
-const LIMIT_MS = 600_000;
-
 /** `t` stands for a test that prints a line and fails. */
 function run([name, ...flags], script) {
   const text = `t() { echo FAIL; return 3; }; ${script}`;
@@ -126,26 +124,20 @@ const UNCHANGED = [
 for (const shell of SHELLS) {
   test(`${shell.join(" ")} loses no failure`, () => {
     for (const script of FAILING) {
-      assert.equal(run(shell, strictScript(script, LIMIT_MS)).status, 3, script);
+      assert.equal(run(shell, strictScript(script)).status, 3, script);
     }
   });
 
   test(`${shell.join(" ")} does not wait for a daemon behind head`, () => {
     const script = "sh -c 'sleep 600 2>&- & echo $!' | head -1";
-    const { status, stdout } = run(shell, strictScript(script, LIMIT_MS));
+    const { status, stdout } = run(shell, strictScript(script));
     process.kill(Number(stdout));
     assert.equal(status, 0);
   });
 
-  test(`${shell.join(" ")} ends an endless command before head, and goes on`, () => {
-    const endless = "while echo a; do sleep 0.05; done; exit 1";
-    const script = `sh -c '${endless}' | head -2\nt`;
-    assert.deepEqual(run(shell, strictScript(script, 2000)), { status: 3, stdout: "a\na\nFAIL\n" });
-  });
-
   test(`${shell.join(" ")} runs other scripts as before`, () => {
     for (const script of UNCHANGED) {
-      assert.deepEqual(run(shell, strictScript(script, LIMIT_MS)), run(shell, script), script);
+      assert.deepEqual(run(shell, strictScript(script)), run(shell, script), script);
     }
   });
 }

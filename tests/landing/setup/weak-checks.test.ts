@@ -38,7 +38,7 @@ test("a check gets a warning exactly if the shell loses its failure", () => {
       "bash -o pipefail -c 'false | cat'",
     ]
   ) {
-    const isLost = spawnSync("sh", ["-c", strictScript(command, 600_000)]).status === 0;
+    const isLost = spawnSync("sh", ["-c", strictScript(command)]).status === 0;
     assert.equal(problems(command).length, Number(isLost), command);
   }
 });

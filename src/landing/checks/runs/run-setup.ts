@@ -38,10 +38,10 @@ export interface SetupHost {
 
 /** What the shell runs for a check. The code for `install` is loaded only where it is used. */
 export async function scriptOf(step: Step): Promise<string> {
-  const { script, command, setup, isSetup, timeoutMs } = step;
+  const { script, command, setup, isSetup } = step;
   if (script !== undefined) return script;
   const strict = !isSetup && /[|\n]/.test(command)
-    ? (await import("./strict-script.ts")).strictScript(command, timeoutMs)
+    ? (await import("./strict-script.ts")).strictScript(command)
     : command;
   // uv fetches tools by itself, so such a check has packages even without an install.
   const installs = setup === undefined && /\buvx?\b/.test(command) ? [] : setup?.installs;

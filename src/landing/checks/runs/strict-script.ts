@@ -22,29 +22,17 @@ const exitIfFailed = (line: number): string =>
   `; (code=$?; [ $code = 0 ] || echo "The check stops, because its line ${line} failed." >&2; exit $code) || exit`;
 
 /**
- * Takes what `head` leaves on descriptor 5, so that the first half of the pipeline runs to its end. After some seconds, it
- * reports a cut and closes the pipe. Nothing waits for it, because a daemon may keep the pipe open.
- * A child that has just been forked still has the trap, and would lose a signal that can be caught.
+ * The text around the two halves of a pipeline. Each half writes its exit code to descriptor 6, and 7 is the real output.
+ * `cat` takes what `head` leaves, so that the first half runs to its end. Nothing waits for it, because a daemon may keep
+ * the pipe open.
  */
-const drain = (seconds: number): string =>
-  "{ { cat <&5 & reader=$!; exec 5<&-; " +
-  `{ trap 'kill -9 $!; exit' TERM; sleep ${seconds} 6>&- & wait $! && echo cut >&6 && kill $reader; } & ` +
-  "wait $reader; kill $!; } >/dev/null 2>&1 7>&- & } 5<&0";
-
-const cutNotice = (seconds: number): string =>
-  `A command still ran ${seconds} s after its output was no longer read, so its exit code does not count. ` +
-  "If it never ends, replace head -N with sed Nq, which does not wait.";
-
-/** The text around the two halves of a pipeline. Each half writes its exit code to descriptor 6, and 7 is the real output. */
-const pipeText = (seconds: number): Record<"open" | "middle" | "close", string> => ({
+const PIPE = {
   open: "( { { ( ",
   middle: " ) 6>&- 7>&-; echo $? >&6; } | { { ",
-  close: `; } 6>&- >&7 7>&-; echo $? >&6; ${drain(seconds)}; }; } 6>&1 | ` +
-    `{ read -r a; read -r b; if [ "$b" = cut ]; then echo "${
-      cutNotice(seconds)
-    }" >&2; read -r b; b=0; fi; ` +
-    '[ "$a" = 0 ] || exit "${a:-1}"; exit "${b:-1}"; } ) 7>&1',
-});
+  close: "; } 6>&- >&7 7>&-; echo $? >&6; " +
+    "{ cat <&6 >/dev/null 2>&1 7>&- & } 6<&0; }; } 6>&1 | " +
+    '{ read -r a; read -r b; [ "$a" = 0 ] || exit "${a:-1}"; exit "${b:-1}"; } ) 7>&1',
+};
 
 /** Replaces the text from `start` to `end`. */
 type Edit = readonly [start: number, end: number, text: string];
@@ -84,14 +72,10 @@ function mayFail(script: string, pipelines: readonly Pipeline[]): boolean {
   return pipelines.every((one) => TIDIES.test(lastProgram(one)));
 }
 
-/**
- * The script as the shell should run it. One that cannot be read stays as it is.
- * @param limitMs the check's time limit. Only time tells an endless command from a slow suite, so one gets half of it.
- */
-export function strictScript(script: string, limitMs: number): string {
+/** The script as the shell should run it. One that cannot be read stays as it is. */
+export function strictScript(script: string): string {
   const statements = /PIPESTATUS/.test(script) ? null : readScript(script);
   if (statements === null) return script;
-  const pipe = pipeText(Math.ceil(limitMs / 2000));
   const edits: Edit[] = [];
   const insert = (at: number, text: string) => edits.push([at, at, text]);
 
@@ -104,11 +88,11 @@ export function strictScript(script: string, limitMs: number): string {
     // A here-document may lie between the halves.
     const isSplit = left !== undefined &&
       !/<<.*\|\s*\n/.test(script.slice(stages[0]!.start, right.start));
-    if (isSplit) insert(stages[0]!.start, pipe.open);
+    if (isSplit) insert(stages[0]!.start, PIPE.open);
     stages.forEach(editStage);
     if (!isSplit) return;
-    edits.push([left.end, right.start, pipe.middle]);
-    insert(stages.at(-1)!.end, pipe.close);
+    edits.push([left.end, right.start, PIPE.middle]);
+    insert(stages.at(-1)!.end, PIPE.close);
   }
 
   /**
