@@ -8,6 +8,7 @@ import { isLockFile } from "../../../merge/gate/exemptions.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { cacheRule } from "../../settings/cache.ts";
+import { cachesOf } from "../../settings/install.ts";
 import { openWorkTree } from "../../../git/worktree/work-tree.ts";
 import type { Check } from "../../settings/types.ts";
 import { realPath } from "./checkouts.ts";
@@ -68,12 +69,14 @@ export function redirectedPaths(
   // The clone may still supply tools and libraries that no commit has, but what the run makes comes first.
   function searched(path: string, name: string): string[] {
     const found = find(path);
-    if (found === null || found.kind === "environment") return [path];
+    if (found === null) return [path];
+    if (found.kind === "environment" && !installsEnvironment(request)) return [path];
     const { kind, real, moved, top } = found;
     if (kind === "untracked" || kind === "packages" && !installsPackages(request, moved)) {
       return [moved, path];
     }
     replaced.push({ variable: name === "PYTHONPATH" ? null : name, real, moved, top });
+    if (kind === "environment") return [];
     // An ignored module or header among the sources may be one that the task forgot to commit.
     if (kind === "packages" || name !== "PATH") return [moved];
     return [moved, ...writingTo(scratch, () => ignoredEntries(found, newFolder()))];
@@ -127,6 +130,10 @@ function installsPackages({ checks, checkout }: Redirection, path: string): bool
     setup !== undefined && cacheRule(cache)(folder, openWorkTree(checkout))
   );
 }
+
+/** Whether the run has a Python environment of its own, so that it must not borrow the clone's. */
+const installsEnvironment = ({ checks }: Redirection): boolean =>
+  cachesOf(checks[0]?.setup?.installs ?? []).some((pattern) => pattern.endsWith("/.venv"));
 
 const isWorkTree = (folder: string): boolean => fs.existsSync(join(folder, ".git"));
 

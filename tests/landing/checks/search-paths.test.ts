@@ -1,0 +1,28 @@
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { test } from "node:test";
+import { openRepository } from "../../../src/git/repository/repository.ts";
+import { redirectedPaths } from "../../../src/landing/checks/checkouts/search-paths.ts";
+import { parseBranchConfig } from "../../../src/landing/settings/branch-config.ts";
+import type { Check } from "../../../src/landing/settings/types.ts";
+import { git, tempDir, write } from "../../helpers/git.ts";
+
+test("only a run without a Python install borrows the clone's environment", () => {
+  const top = tempDir();
+  git(top, "init", "-q");
+  write(top, ".venv/pyvenv.cfg", "");
+  write(top, ".venv/bin/lint", "");
+  const clone = openRepository(top);
+  const PATH = `${top}/.venv/bin:/usr/bin`;
+  function pathWith(install: string | undefined): string {
+    const { setup, cache } = parseBranchConfig(Buffer.from(JSON.stringify({ install })));
+    const checks = [{ command: "lint", setup, cache } as Check];
+    const request = { checkout: tempDir(), gitDir: tempDir(), checks, clone, url: "/origin" };
+    return redirectedPaths(request, { PATH }).changes.PATH ?? PATH;
+  }
+  assert.deepEqual([undefined, "npm ci"].map(pathWith), [PATH, PATH]);
+  for (const install of ["pip install -r requirements.txt", "cd api && uv sync"]) {
+    assert.equal(pathWith(install), "/usr/bin");
+  }
+  clone.close();
+});
