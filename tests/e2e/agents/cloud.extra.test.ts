@@ -101,17 +101,15 @@ test("init --workflow writes nothing where no workflow can run", gitlab, async (
   assert.deepEqual([error.code, git(agent.dir, "status", "--short")], ["host-unsupported", ""]);
 });
 
-test("init does not choose direct pushes if it cannot read the rules", github, async (repo) => {
+test("init keeps the checks local if the API rejects its token", gitlab, async (repo) => {
   seed(repo, null);
-  repo.state.denied = /branches/;
+  repo.state.denied = /projects/;
   const agent = agentOf(repo);
   const { warnings } = await runJson(agent, ["init", "--verify-cmd", "true"]);
-  assert.deepEqual(JSON.parse(read(agent, "agentq.json")).verify, [
-    "true",
-    { host: "github", checks: [] },
-  ]);
+  assert.deepEqual(JSON.parse(read(agent, "agentq.json")).verify, ["true"]);
   assert.equal(warnings.length, 1);
-  assert.match(warnings[0], /rules could not be read.*only if you know that direct pushes work/s);
+  assert.match(warnings[0], /cannot be read, so the checks are local.*HTTP 403/s);
+  assert.equal((await runJson(agent, ["submit", "-m", "Set up"])).outcome, "landed");
 });
 
 test(
