@@ -161,6 +161,7 @@ scenario("a read-only package cache gets a warning whose advice lands the ticket
     return result.stdout.includes("even without the ticket");
   });
   assert.match(warnings.join(), /cannot write to \S+\.npm.*set npm_config_cache/);
+  assert.match((await run(agent, ["doctor"], sandbox())).stdout, /cannot write to \S+\.npm/);
   const wrapper = [...sandbox().wrapper, "--setenv", "npm_config_cache", join(tmp, "npm")];
   const result = await run(agent, [...submit, "30"], { wrapper });
   assert.match(result.stdout, /ticket 1: landed/);

@@ -1,6 +1,7 @@
-/** Examines what `init` sets up in a work tree: the checks, the instructions and the hook. */
+/** Examines what `init` sets up in a work tree: the checks and their caches, the instructions and the hook. */
 import { isAgentqError } from "../../../errors.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
+import { homeCacheWarnings } from "../../checks/checkouts/home-caches.ts";
 import { ignoredPaths } from "../../checks/checkouts/ignored-paths.ts";
 import { examineHook, installedTarget } from "../init/hook/examine.ts";
 import { lostInstructions, threatsToInstructions } from "../init/instruction-delivery.ts";
@@ -29,6 +30,9 @@ export async function setupChecks(
         ...lostInstructions(top),
         ...threatsToInstructions(top, project),
       ].map(({ problem, remedy }) => check("instructions", "warn", problem, remedy)),
+      ...homeCacheWarnings(top).map((warning) =>
+        check("home-cache", "warn", warning, "Or set HOME to a writable directory.")
+      ),
     ];
     const target = installedTarget(repository, top);
     if (target === null) return checks;
