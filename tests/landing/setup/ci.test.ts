@@ -238,6 +238,15 @@ test("every operand of concurrently is a step, also a script without arguments",
   assert.deepEqual(steps.map(({ text }) => text), ["npm run lint", "./check.sh"]);
 });
 
+test("a script of bash has its commands, and one with an open quote is a single command", () => {
+  const textsOf = (script: string): string[] => readCommands(script).map(({ text }) => text);
+  assert.deepEqual(
+    textsOf("lint &> log # why\ncat <<E\nrm x\nE\ntest ${{ a || 'b' }} 2>&1"),
+    ["lint &> log", "cat <<E", "test ${{ a || 'b' }} 2>&1"],
+  );
+  assert.deepEqual(textsOf("echo it's; lint"), ["echo it's; lint"]);
+});
+
 test("test and lint commands come first among those left out", async () => {
   const steps = [
     { uses: "actions/labeler@v5" },

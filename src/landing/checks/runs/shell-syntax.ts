@@ -30,7 +30,7 @@ export interface Statement extends Extent {
   readonly endsLine: boolean;
 }
 
-interface Token extends Extent {
+export interface Token extends Extent {
   readonly text: string;
 }
 
@@ -38,7 +38,7 @@ interface Token extends Extent {
 const MAX_DEPTH = 100;
 
 const SPACE = /(?:[ \t]|\\\n)*(?:#[^\n]*)?/y;
-const OPERATOR = /\d?(?:<<-|<<<?|>>|[<>][&|]?)|&&|\|\||;;|[\n;&|()]/y;
+const OPERATOR = /\d?(?:<<-|<<<?|>>|[<>][&|]?)|&>>?|&&|\|\||;;|[\n;&|()]/y;
 const REDIRECTION = /^\d?[<>]/;
 const SEPARATOR = /^[\n;&|()]/;
 const ENDS_LIST = /^(?:|\)|\}|;;|then|elif|else|fi|do|done|esac)$/;
@@ -193,7 +193,7 @@ function parse(tokens: readonly Token[]): Statement[] {
       else if (kind !== "simple" || peek() === "" || SEPARATOR.test(peek())) break;
       else words.push(tokens[at++]!.text);
     }
-    if (at === first || peek() === "(" || peek() === "&" && peek(1) === ">") throw new Unreadable();
+    if (at === first || peek() === "(" || peek().startsWith("&>")) throw new Unreadable();
     return {
       ...extentFrom(first),
       kind: isFunction ? "function" : kind,
@@ -208,12 +208,18 @@ function parse(tokens: readonly Token[]): Statement[] {
   return statements;
 }
 
-/** @returns null for a syntax error, and for syntax that only some shells have */
-export function readScript(script: string): Statement[] | null {
+function ifReadable<T>(read: () => T): T | null {
   try {
-    return parse(tokenize(script));
+    return read();
   } catch (error) {
     if (error instanceof Unreadable) return null;
     throw error;
   }
 }
+
+/** The words and operators, without comments and here-documents. Null if a quote or a bracket stays open. */
+export const readTokens = (script: string): Token[] | null => ifReadable(() => tokenize(script));
+
+/** @returns null for a syntax error, and for syntax that only some shells have */
+export const readScript = (script: string): Statement[] | null =>
+  ifReadable(() => parse(tokenize(script)));

@@ -1,5 +1,6 @@
-/** The one reader of shell text in this folder. It lists the simple commands of a script, and runs nothing. */
+/** Lists the simple commands of a script, and runs nothing. It needs only tokens, so it also reads the syntax of bash. */
 import { posix } from "node:path";
+import { readTokens } from "../../checks/runs/shell-syntax.ts";
 import { inWholeRun } from "./probes/spelling.ts";
 
 export interface ShellCommand {
@@ -19,10 +20,6 @@ export interface ShellCommand {
 }
 
 const SUBSTITUTION = /\$\(((?:[^()]|\([^()]*\))*)\)|`([^`]*)`/g;
-const WORD = String
-  .raw`(?:\$\{\{.*?\}\}|${SUBSTITUTION.source}|"(?:\\.|[^"\\])*"|'[^']*'|\\.|[^\s"'\\;&|()<>])+`;
-const TOKEN = new RegExp(String.raw`#.*|(?:\d?[<>]+&?|&>+) *${WORD}|&&|\|\||${WORD}|\S|\n`, "g");
-const HERE_DOCUMENT = /(<<-? *['"]?(\w+).*)\n(?:.*\n)*?\s*\2$/gm;
 const OPERATOR = /^(&&?|\|\|?|[;\n()])$/;
 const KEYWORD = /^(if|then|elif|else|fi|while|until|do|done|esac|[{}])$/;
 const REDIRECTION = /^[\d&]?[<>]/;
@@ -40,10 +37,23 @@ function isExpanded(token: string): boolean {
 export const resolve = (folder: string, path: string): string =>
   posix.join(path.startsWith("/") ? "" : folder, path).replace(/^\.\/?$|\/$/, "");
 
+/** A redirection and its target are one token. So is a script that cannot be read. */
+function tokensOf(script: string): string[] {
+  const tokens = readTokens(script);
+  if (tokens === null) return [script.trim()];
+  const joined: string[] = [];
+  for (const [index, { text, end }] of tokens.entries()) {
+    const before = tokens[index - 1];
+    if (before && REDIRECTION.test(before.text) && !OPERATOR.test(text)) {
+      joined[joined.length - 1] += script.slice(before.end, end);
+    } else joined.push(text === ";;" ? ";" : text);
+  }
+  return joined;
+}
+
 /** Reads a check as a whole run executes it. */
 export function readCommands(script: string, start = ""): ShellCommand[] {
-  const text = inWholeRun(script).replace(/\\\n/g, " ").replace(HERE_DOCUMENT, "$1");
-  const all = (text.match(TOKEN) ?? []).filter((token) => !token.startsWith("#"));
+  const all = tokensOf(inWholeRun(script).replaceAll("\r\n", "\n").replaceAll("\\\n", " "));
   while (/^[;\n]$/.test(all.at(-1) ?? "")) all.pop();
   const commands: ShellCommand[] = [];
   const subshells: { folder: string; env: ShellCommand["env"] }[] = [];
