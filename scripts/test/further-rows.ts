@@ -133,7 +133,6 @@ export const FURTHER_ROWS: Readonly<Record<string, readonly RegExp[]>> = {
   "e2e/secrets/findings.": [/than 0\.16 \(--/, /"guard":"refuse"/],
   "e2e/secrets/paths.": [/clone with --depth=1/, /sync: true/, /merge: false/],
   "e2e/setup/fresh-clone/python-installs.": [/two calls of pip/],
-  "e2e/setup/fresh-clone/upgrade.": [/npm with a member/],
   "e2e/setup/own-check.": [/beside a repair/],
   "e2e/shared-tasks/accidents.": [/a repair by ada/],
   "e2e/shared-tasks/blame.": [/control of the tip/, /outgrown timeout/],

@@ -6,7 +6,6 @@ import { ignoredPaths } from "../../checks/checkouts/ignored-paths.ts";
 import { examineHook, installedTarget } from "../init/hook/examine.ts";
 import { lostInstructions, threatsToInstructions } from "../init/instruction-delivery.ts";
 import { hiddenInstructions } from "../init/instruction-files.ts";
-import { faultyInstall } from "../init/upgrade/installs.ts";
 import { weakChecksIn } from "../init/weak-checks.ts";
 import { projectIn } from "../init/work-tree-project.ts";
 import { type Check, check } from "./check.ts";
@@ -22,7 +21,7 @@ export async function setupChecks(
   try {
     const project = projectIn(top, ignoredPaths(repository, top));
     const checks = [
-      ...[...faultyInstall(project), ...weakChecksIn(project)].map(({ problem, remedy }) =>
+      ...weakChecksIn(project).map(({ problem, remedy }) =>
         check("weak-check", "warn", problem, remedy)
       ),
       ...[

@@ -46,7 +46,7 @@ export function removal({ parent: property }: Node): Edit {
 }
 
 /** Replaces a node with `content`, and puts the comments that were inside it on lines before that. */
-export function withNodeReplaced(text: string, { offset, length }: Node, content: string): string {
+function withNodeReplaced(text: string, { offset, length }: Node, content: string): string {
   const newline = text.includes("\r\n") ? "\r\n" : "\n";
   const [indent] = /^[ \t]*/.exec(text.slice(text.lastIndexOf("\n", offset) + 1))!;
   let comments = "";
