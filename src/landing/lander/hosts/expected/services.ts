@@ -12,7 +12,7 @@ export const servicesIn = (
 ): string[] => [...new Set(reports.filter(isOutside).map(({ name }) => name))];
 
 /** Like {@link servicesIn}, but only the names that are fit to be kept in `agentq.json`. */
-export function lastingServices(host: Host, reports: readonly JobReport[]): string[] {
+function lastingServices(host: Host, reports: readonly JobReport[]): string[] {
   // To a token that cannot read Actions, its jobs look like the checks of other apps.
   const isBlind = (host.blindSpots?.() ?? []).length > 0;
   return servicesIn(reports.filter(({ id }) => !isBlind || id === undefined))

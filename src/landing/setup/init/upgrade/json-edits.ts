@@ -11,11 +11,6 @@ import {
 
 export const treeOf = (text: string): Node => parseTree(text, [], { allowTrailingComma: true })!;
 
-export function entriesOfVerify(root: Node): Node[] {
-  const verify = findNodeAtLocation(root, ["verify"]);
-  return verify?.type === "array" ? verify.children! : verify ? [verify] : [];
-}
-
 export function replacement({ offset, length }: Node, value: unknown): Edit {
   return { offset, length, content: JSON.stringify(value) };
 }
