@@ -1,0 +1,17 @@
+/** Recognizes the instructions that `init` of recent releases wrote. */
+import { hash } from "../platform/hash.ts";
+
+/** Each row has the text for direct pushes, and those for approvals on GitHub, GitLab and Gitea. Add a row before you change one. */
+const RELEASED: readonly string[] = [
+  // The section of 0.15 to 0.18, alone and with the paragraph of `init --workflow`
+  ...["609135c2", "dded3ce3", "39944267", "79c47417"],
+  ...["97a4d376", "229971f4", "e49939d1", "66025f8a"],
+  // The skill of 0.16 to 0.18
+  ...["b86c36cc", "d522c1d7", "1ff49a6c", "fb2a923b"],
+];
+
+/** A formatter may have changed the white space. */
+export const wordsOf = (text: string): string => text.replace(/\s+/g, "");
+
+export const isReleased = (text: string): boolean =>
+  RELEASED.includes(hash("sha256", wordsOf(text)).slice(0, 8));
