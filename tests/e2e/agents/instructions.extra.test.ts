@@ -56,7 +56,8 @@ scenario("every command in the instructions does what they say", async () => {
   await follow(main, "agentq init --try --clean");
   await land(main);
   await follow(main, "agentq start");
-  assert.equal(read(main, /`(\S+SKILL\.md)`/.exec(AGENTS_SECTION)[1]), SKILL);
+  // A project may ignore the folder of the skill.
+  assert.doesNotMatch(AGENTS_SECTION, /SKILL\.md/);
   const [ada, ben, cy, dan] = ["ada", "ben", "cy", "dan"].map((name) => addWorktree(main, name));
   const onBranch = (path) => git(origin.path, "show", `main:${path}`);
 
