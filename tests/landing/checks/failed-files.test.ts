@@ -105,11 +105,8 @@ test("a linter that skips probes gets none for an error in a test file", async (
   const fail = "echo t/test_a.py:1:1; echo Found 1 error.; false";
   async function namesOf(command) {
     const { outcome } = await run(await request(base, [commit], command));
-    return [outcome.failedTests, outcome.failureDigest];
+    return outcome.failedTests;
   }
-  assert.deepEqual(await namesOf(`${fail} $AGENTQ_FAILED`), [["t/test_a.py"], undefined]);
-  assert.deepEqual(await namesOf(`if [ -z "$AGENTQ_FAILED" ]; then ${fail}; fi`), [
-    undefined,
-    undefined,
-  ]);
+  assert.deepEqual(await namesOf(`${fail} $AGENTQ_FAILED`), ["t/test_a.py"]);
+  assert.equal(await namesOf(`if [ -z "$AGENTQ_FAILED" ]; then ${fail}; fi`), undefined);
 });

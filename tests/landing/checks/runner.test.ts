@@ -5,7 +5,6 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { describe, test } from "node:test";
 import { AgentqError, isAgentqError } from "../../../src/errors.ts";
-import { failureDigest } from "../../../src/landing/checks/runs/failure-names.ts";
 import { readRunLog } from "../../../src/landing/checks/runs/logs.ts";
 import { MAX_RECORDS } from "../../../src/landing/checks/runs/run-store.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
@@ -43,7 +42,7 @@ describe("a detached run", () => {
     const { request, run } = await openRunner({ ...machine, detach: true });
     const command = "yes a line of output | head -n 100000; echo not ok 1 totals; false";
     const { outcome } = await run(await request(base, [candidate()], command));
-    assert.equal(outcome.failureDigest, failureDigest(["not ok 7 totals"]));
+    assert.deepEqual(outcome.failedTests, ["totals"]);
   });
 
   for (const ending of ["exit", "SIGKILL"]) {

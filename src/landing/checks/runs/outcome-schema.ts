@@ -20,9 +20,7 @@ const verdictSchema = z.object({
   report: z.string(),
   /** Names the tracked files that the run changed. */
   warning: z.optional(z.string()),
-  /** The same for failures that name the same tests and files. See failure-names.ts. */
-  failureDigest: z.optional(z.string()),
-  /** Some of the tests among those names, from the redacted output. */
+  /** Some of the failed tests, from the redacted output. See failure-names.ts. */
   failedTests: z.optional(texts),
   /** The run began with caches or the setup of an earlier run. */
   usedCache: flag,

@@ -11,8 +11,8 @@
 import { NO_TIP } from "../../queue/chain/messages.ts";
 import { failuresOf } from "./blame.ts";
 import type { Car } from "./cars.ts";
-import { batchesBeyond } from "./failed-batches.ts";
 import { type Fact, hasFailed, hasPassed, siteOf } from "./facts.ts";
+import { batchesBeyond } from "./inner-cars.ts";
 import { areOutlived, hasOutlived } from "./outlived.ts";
 import { afterCar, isOn, pointsToTicket, probedCheck } from "./probes.ts";
 import { isControl, isScreening } from "./run-kind.ts";

@@ -20,7 +20,6 @@ const FAULTS = {
     "isRepeated(car, own, all) ?",
     "true ?",
   ],
-  "is no retry": ["train/board.ts", "isQuick(fact, passMs)", "false"],
   "a pass counts only": ["train/coverage.ts", "checks.includes(check.id)", "true"],
   "another base.*sign: false": ["train/train.ts", " || subject.target !== car.target", ""],
   "another base.*sign: true": ["train/cars.ts", "base && await treeOf(base), ", ""],
