@@ -80,7 +80,6 @@ export function withRunner(workspace, machine: string, clock: Clock): Workspace 
     isSubmittedOnSite: async () => false,
     skippedOf: async () => [],
     inputsOf: async () => null,
-    reportedFiles: () => [],
     leave: async () => void await Promise.all(running().map(({ run }) => forget(run.id))),
     async start(request) {
       const run = {

@@ -32,13 +32,14 @@ function unpack(name: string) {
 const VERSIONS = readdirSync(fixture(".")).sort(new Intl.Collator("en", { numeric: true }).compare);
 const isBefore = (a: string, b: string): boolean => VERSIONS.indexOf(a) < VERSIONS.indexOf(b);
 
-/** Returns a function that defines a test for `first`, for the newest version, and at full size for those between. */
-const since = (first: string) => (name: string, body: (version: string) => unknown) => {
-  const between = VERSIONS.slice(VERSIONS.indexOf(first) + 1, -1);
-  for (const version of new Set([first, ...size([], between), VERSIONS.at(-1)])) {
-    test(`${version} ${name}`, LIMIT, () => body(version));
-  }
-};
+/** Returns a function that defines a test for `first`, for the last version, and at full size for those between. */
+const since =
+  (first: string, last = VERSIONS.at(-1)) => (name: string, body: (version: string) => unknown) => {
+    const between = VERSIONS.slice(VERSIONS.indexOf(first) + 1, VERSIONS.indexOf(last));
+    for (const version of new Set([first, ...size([], between), last])) {
+      test(`${version} ${name}`, LIMIT, () => body(version));
+    }
+  };
 const forEachVersion = since("0.1.0");
 
 const filesOfMain = (origin: string) => git(origin, "ls-tree", "--name-only", "main").split("\n");
@@ -334,8 +335,9 @@ since("0.9.0")("failures: stats name the failed commands and the flaky test", (v
   ], ["sh flaky.sh", 1]]);
 });
 
-for (const [name, first, task] of [["probes", "0.11.0", 1], ["early-probes", "0.12.0", 2]]) {
-  since(first)(`${name}: the report shows them, and the refused task is repaired`, (version) => {
+const PROBES = [["probes", 1, since("0.11.0")], ["early-probes", 2, since("0.12.0", "0.18.0")]];
+for (const [name, task, forVersions] of PROBES) {
+  forVersions(`${name}: the report shows them, and the refused task is repaired`, (version) => {
     const { dir, json, run } = unpack(`${version}/${name}`);
     const origin = join(dir, "origin.git");
     git(dir, "clone", "-q", "origin.git", "clone");
@@ -351,9 +353,6 @@ for (const [name, first, task] of [["probes", "0.11.0", 1], ["early-probes", "0.
     commit(join(dir, "clone"), "Repair", { "good.txt": "good\n" });
     assert.equal(json(["submit"], clone).number, task);
     assert.ok(filesOfMain(origin).includes("good.txt"));
-    // Each result carries the length of early probes forward.
-    const { agentq } = JSON.parse(git(origin, "log", "-1", "--format=%B", "refs/weave/main/done"));
-    if (name === "early-probes") assert.ok(agentq.recent.probeMs > 0);
   });
 }
 

@@ -17,7 +17,7 @@ async function setUp(ada) {
   return () => readFileSync(log, "utf8").trim().split("\n");
 }
 
-test("a ticket that passes its probe but fails another test is refused", () =>
+test("tickets that fail different tests are each probed and refused", () =>
   withWorld(async ({ ada, titles }) => {
     const runs = await setUp(ada);
     for (const file of ["one", "bad-a", "two", "bad-b", "three"]) {
@@ -26,7 +26,7 @@ test("a ticket that passes its probe but fails another test is refused", () =>
     assert.match(await ada("agentq land --progress || true"), /probing the failed tests/);
     assert.deepEqual(titles().slice(1), ["one", "two", "three"]);
     assert.deepEqual(runs().slice(0, 2), ["[] bad-a bad-b", "[t/a.sh] bad-a bad-b"]);
-    assert.ok(runs().includes("[t/a.sh] bad-b"), runs().join("\n"));
+    assert.ok(runs().includes("[t/b.sh] bad-b"), runs().join("\n"));
     // Each refusal rests on a whole run of that ticket, and on a second one that held it.
     const whole = runs().filter((run) => run.startsWith("[]"));
     for (const file of ["bad-a", "bad-b"]) {

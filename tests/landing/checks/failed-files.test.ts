@@ -2,12 +2,7 @@ import assert from "node:assert/strict";
 import fs from "node:fs";
 import { test } from "node:test";
 import { isTestFile } from "../../../src/landing/settings/test-files.ts";
-import {
-  failedFiles,
-  isTracked,
-  passedFiles,
-} from "../../../src/landing/checks/runs/failed-files.ts";
-import { takesNamesAsFilters } from "../../../src/landing/checks/runs/reported-files.ts";
+import { failedFiles, isTracked } from "../../../src/landing/checks/runs/failed-files.ts";
 import { project } from "./project.ts";
 import { openRunner } from "./setting.ts";
 
@@ -50,46 +45,6 @@ test("a failure yields the commit's test files that failed, and no others", () =
     assert.ok(files.every((name) => isTracked(name, paths)), log);
   }
   assert.ok(!isTracked("./gone/", paths));
-});
-
-test("a pass reports the files that ran, and none that its output only mentions", () => {
-  // deno-fmt-ignore
-  for (const [log, expected] of [
-    ["t/test_a.py ..s.   [ 50%]\nt/test_b.py::test_b[x y] PASSED [100%]", "t/test_a.py t/test_b.py"],
-    ["PASS web/t/a.test.js (5.1 s)\nPASS unit all.test.mjs", "web/t/a.test.js all.test.mjs"],
-    [" ✓ t/a.test.js (2 tests) 3ms\n ✓ |web| all.test.mjs (1 test)", "t/a.test.js all.test.mjs"],
-    ["PASS unit tests web/t/a.test.js (5.1 s)\n ✓ |unit tests| all.test.mjs (1 test)", "web/t/a.test.js all.test.mjs"],
-    ["PASS web/t/a.test.js > skips all.test.mjs", "web/t/a.test.js"],
-    ["ok  \texample.com/totals/api/store\t0.1s", "./store/"],
-    ["t/test_a.py::test_header[t/test_b.py] PASSED", "t/test_a.py"],
-    ["✔ web/t/a.test.js (1ms)\nok 1 - all.test.mjs\nignoring t/test_b.py\nt/test_b.py:3: Warning", ""],
-  ]) {
-    const checkout = { top: "/project", command: "test", paths, read: (path) => MODULES[path] };
-    assert.equal(passedFiles(log.split("\n"), checkout).join(" "), expected, log);
-  }
-});
-
-test("only a plain call of Jest or Vitest takes names as filters", () => {
-  const filtering = ["npx jest --ci", "cd web && pnpm vitest run -c unit.ts", "tsc && CI=1 jest"];
-  const others = [
-    ...["pytest", "node --test", "npm test --", "jest unit", "jest --testPathPattern=unit"],
-    ...["pytest $AGENTQ_FAILED && jest", "jest && node --test", "node --test jest"],
-  ];
-  const isFiltering = (command: string) => takesNamesAsFilters(`${command} $AGENTQ_FAILED`);
-  assert.deepEqual([...filtering, ...others].filter(isFiltering), filtering);
-  assert.ok(!takesNamesAsFilters("jest ${AGENTQ_FAILED:-unit}"));
-});
-
-test("a machine knows the files of a check's last whole pass", async () => {
-  const { machine, base, candidate } = project();
-  const { runner, request, run } = await openRunner(machine);
-  const command = "for file in ${AGENTQ_FAILED:-t/test_*}; do echo PASS $file; done";
-  for (const file of ["t/test_a.py", "t/test_b.py"]) {
-    const wanted = await request(base, [candidate({ [file]: "", "db/test_c.py": "" })], command);
-    await run(wanted);
-    await run({ ...wanted, subject: { ...wanted.subject, tests: ["db/test_c.py"] } });
-    assert.deepEqual(runner.reportedFiles(wanted.checks[0].id), [file]);
-  }
 });
 
 test("test files are known by their names or folders", () => {

@@ -64,17 +64,22 @@ test("a probe gets only plain paths of its commit, and records no pass", async (
   assert.ok(!runner.hasPassed(wanted.checks[0].id));
 });
 
-test("a probe's checks share its limit, and the next run keeps the caches", async () => {
+test("a run's checks share its limit, and the next run keeps the caches", async () => {
   const { machine, base, candidate } = project();
   const commit = candidate({ "a.js": "text", ".gitignore": "deps\n" });
   const { request, run } = await openRunner(machine);
   const wanted = await request(base, [commit], "true");
   const checksOf = (...commands) =>
     commands.map((command) => ({ ...wanted.checks[0], command, cache: ["deps"] }));
-  const subject = { ...wanted.subject, key: "probe", tests: ["a.js"], limitMs: 1000 };
+  const subject = { ...wanted.subject, key: "probe", tests: ["a.js"] };
   const checks = checksOf("echo probed >> deps; sleep 0.1", "sleep 600");
   for (const key of ["first", "second"]) {
-    const { outcome } = await run({ ...wanted, subject: { ...subject, key }, checks });
+    const { outcome } = await run({
+      ...wanted,
+      subject: { ...subject, key },
+      checks,
+      limitMs: 1000,
+    });
     assert.match(outcome.report, /timed out after 0\.\d+ s: sleep 600/);
   }
   // The second probe was not repeated without the caches that the first had left in doubt.

@@ -4,7 +4,7 @@ import { test } from "node:test";
 import { describeTurn } from "../../../src/landing/lander/loop/progress.ts";
 import { followProgress } from "../../../src/landing/client/submission/own-progress.ts";
 import { describeProgress } from "../../../src/landing/lander/train/progress-text.ts";
-import { EARLY, PROBE } from "../../../src/landing/lander/train/run-kind.ts";
+import { PROBE } from "../../../src/landing/lander/train/run-kind.ts";
 
 const run = (first, last, more = {}) => ({
   subject: { key: `${first} ${last}`, first, last, checks: ["a"], ...more },
@@ -55,7 +55,6 @@ const CASES = [
     { facts: [{ ...failed, subject: run(2, 2).subject }, run(0, 1)], states: { 2: { state: "suspect" } } },
     "task 2 may have broken a check, and waits for a run that settles it; task 4 waits while agentq finds which change broke a check",
   ],
-  [{ probes: [probe(EARLY)] }, "tasks 2 and 4 wait for a quick run of the tests that changed or failed lately"],
   [
     { probes: [probe("x")], states: { 2: { state: "suspect", guess: { basis: "probed", failure: failed } } } },
     "task 2 has failed twice in a.test.ts, and will probably be refused; task 4 waits while agentq finds which change broke a check",

@@ -3,7 +3,7 @@ import { posix } from "node:path";
 import { hasTestName, isTestFile } from "../../settings/test-files.ts";
 import type { Check } from "../../settings/types.ts";
 import { failedTests, testFileOf } from "./failure-names.ts";
-import { failedFilesIn, passedFilesIn, tracedFiles } from "./reported-files.ts";
+import { failedFilesIn, tracedFiles } from "./reported-files.ts";
 
 export interface FailedCheckout {
   /** The absolute path of the checkout. */
@@ -34,7 +34,7 @@ export const passesFailedFiles = (command: string): boolean =>
 
 /** The files as the check's runner would take them: those that it reports as failed or, without any, those of its stack traces. */
 export function failedFiles(lines: readonly string[], checkout: FailedCheckout): string[] {
-  const packages = goPackages(lines, /^FAIL\t(\S+)/, checkout);
+  const packages = goPackages(lines, checkout);
   if (packages.length > 0) return packages;
   // A runner names files from its own folder, which may be any.
   const known = new Set(
@@ -48,16 +48,6 @@ export function failedFiles(lines: readonly string[], checkout: FailedCheckout):
   return [...new Set(best)];
 }
 
-const GO_PASS = /^ok +\t(\S+)/;
-
-export const reportsPass = (line: string): boolean =>
-  GO_PASS.test(line) || passedFilesIn(line).length > 0;
-
-/** The files that these lines report as passed, as the check's runner would take them. */
-export const passedFiles = (lines: readonly string[], checkout: FailedCheckout): string[] => [
-  ...new Set([...goPackages(lines, GO_PASS, checkout), ...lines.flatMap(passedFilesIn)]),
-];
-
 const endsOf = (path: string): string[] =>
   path.split("/").map((_, index, parts) => parts.slice(index).join("/"));
 
@@ -67,30 +57,12 @@ function withRelativePaths(line: string, { top, command }: FailedCheckout): stri
 
 const folderOf = (command: string): string => /^\(?cd ([\w./@-]+) &&/.exec(command)?.[1] ?? "";
 
-/** A test file of the commit as this check would take it, or undefined if it belongs to another suite. */
-export function nameForRunner(
-  path: string,
-  command: string,
-  rerun: string = command,
-): string | undefined {
-  const name = posix.relative(`/${folderOf(command)}`, `/${path}`);
-  const isGo = path.endsWith(".go");
-  if (isGo !== /\bgo test\b/.test(rerun)) return undefined;
-  // A whole run has only the folders of `${AGENTQ_FAILED:-FOLDER…}`.
-  const named = /\$\{AGENTQ_FAILED:-([^}]+)\}/.exec(rerun)?.[1]?.split(" ") ?? ["."];
-  const isInside = (operand: string): boolean =>
-    `/${name}/`.startsWith(posix.join("/", operand.replace(/["']|\.\.\.$|[^/]*\*.*/g, ""), "/"));
-  if (!named.some(isInside)) return undefined;
-  return testFileOf(isGo ? `./${name.replace(/[^/]*$/, "")}` : name);
-}
-
 /** Go cannot run one file of a package. Each package is named from the folder of its module, as in `./store/`. */
 function goPackages(
   lines: readonly string[],
-  verdict: RegExp,
   { paths, read }: FailedCheckout,
 ): string[] {
-  const names = new Set(lines.flatMap((line) => verdict.exec(line)?.[1] ?? []));
+  const names = new Set(lines.flatMap((line) => /^FAIL\t(\S+)/.exec(line)?.[1] ?? []));
   if (names.size === 0) return [];
   const innermostFirst = paths.filter((path) => posix.basename(path) === "go.mod")
     .flatMap((path) => /^module\s+"?([^\s"]+)/m.exec(read(path))?.[1] ?? [])

@@ -5,7 +5,7 @@
 import type { Snapshot } from "../../queue/chain/snapshot.ts";
 import type { RunSubject } from "../../checks/runs/types.ts";
 import type { Turn } from "./view.ts";
-import { isEarlyProbe, kindOf, type RunKind } from "../train/run-kind.ts";
+import { kindOf, type RunKind } from "../train/run-kind.ts";
 import { labelOf, slotNotice } from "../../checks/runs/labels.ts";
 import { describeProcess } from "../../queue/chain/process-name.ts";
 
@@ -84,9 +84,7 @@ const activities = (verb: string, noun: string): Readonly<Record<RunKind, string
 });
 
 const describeKind = (subject: RunSubject, verb: string, noun: string): string =>
-  isEarlyProbe({ subject })
-    ? "probing the tests that changed or failed lately"
-    : activities(verb, noun)[kindOf({ subject })];
+  activities(verb, noun)[kindOf({ subject })];
 
 export function describeRun(subject: RunSubject): string {
   const { first, last } = subject;

@@ -1,7 +1,7 @@
 /**
  * A required check with `rerun` or `$AGENTQ_FAILED` can run single test files. A probe runs only a few. It takes seconds whether
- * it passes or not, so it finds a suspect without keeping a job slot for a whole run. probe-search.ts, early-probes.ts
- * and flakes.ts say which probes to make.
+ * it passes or not, so it finds a suspect without keeping a job slot for a whole run. probe-search.ts and
+ * flakes.ts say which probes to make.
  *
  * The board keeps probes apart from the facts, so no rule can take one for evidence. A probe is stored as
  * a screening run of a check and a target that no car has.
@@ -13,13 +13,10 @@ import type { Check, RunSubject } from "../../checks/runs/types.ts";
 import { type Car, checksBefore, type Span, spanOf } from "./cars.ts";
 import { digest, type Fact, hasFailed } from "./facts.ts";
 import { costOf } from "./outlived.ts";
-import { EARLY, isEarlyProbe, isProbe, PROBE } from "./run-kind.ts";
+import { PROBE } from "./run-kind.ts";
 
 /** A probe that takes more than this share of a whole run saves too little. */
 export const MAX_COST = 1 / 3;
-
-/** Early probes may put a run off by this share of a check. */
-export const EARLY_SHARE = 1 / 8;
 
 /** What a probe runs. */
 export interface Probe {
@@ -65,32 +62,18 @@ export const pointsToTicket = (probe: Fact): boolean =>
 /** The id of the check that the probe has narrowed. */
 export const probedCheck = ({ subject }: Fact): string => subject.checks[0]!.split(":")[1]!;
 
-/** Identifies the command that probes of the check run. */
-export const rerunDigest = ({ rerun, command }: Check): string => digest(rerun ?? command);
-
-/** The end of an early probe's id. It tells other machines which command was probed. */
-export const earlyName = (check: Check): string => `${rerunDigest(check)}:${EARLY}`;
-
-/** For an early probe that has reached its limit, its {@link rerunDigest}. */
-export function slowRerunOf(probe: Fact): string | undefined {
-  const [id] = probe.subject.checks;
-  const hasBegun = probe.checkStarts === undefined || id! in probe.checkStarts;
-  const isSlow = isEarlyProbe(probe) && probe.verdict?.failed?.timedOut && hasBegun;
-  return isSlow ? id!.split(":").at(-2) : undefined;
-}
-
 /** A probe passes without running anything if its commit lacks the files. */
 export const hasRunTests = ({ verdict }: Fact): boolean => (verdict?.verify?.ms ?? 0) > 0;
 
 /** How long a probe has taken. The next run would need the same `setup`, so that does not count. */
-export const lengthOf = ({ subject, startedAt, checkStarts, at }: Fact): number =>
+const lengthOf = ({ subject, startedAt, checkStarts, at }: Fact): number =>
   at - (checkStarts ? checkStarts[subject.checks[0]!] ?? at : startedAt);
 
 export const areProbesCheap = (probes: readonly Fact[], passMs: number): boolean =>
   [0, ...probes.map(lengthOf)].every((at) => costOf({ startedAt: 0, at }, passMs) <= MAX_COST);
 
 /** The checks of these cars that can be probed. */
-export const probedChecksOf = (cars: readonly Car[]): Check[] =>
+const probedChecksOf = (cars: readonly Car[]): Check[] =>
   cars[0]?.base
     ? cars.flatMap(({ checks }) => checks).filter((check) =>
       check.by === "branch" && canProbe(check)
@@ -101,18 +84,17 @@ export function probeOf(
   check: Check,
   cars: readonly Car[],
   tests: readonly string[],
-  name: string = digest(tests),
 ): Probe {
   // Another suite would run the files too, although they are not its own.
   const before = checksBefore(check, cars.find((car) => car.checks.includes(check))!)
     .filter(({ command, rerun }) => !rerun && !passesFailedFiles(command));
   const checks = check.rerun ? [check] : [...before, check];
-  return { id: `${PROBE}${check.id}:${name}`, check, checks, tests };
+  return { id: `${PROBE}${check.id}:${digest(tests)}`, check, checks, tests };
 }
 
 /** The probe of the files that a run of these cars has failed. */
 export function probeOfFailure(failure: Fact, cars: readonly Car[]): Probe | undefined {
-  const failed = isProbe(failure) ? probedCheck(failure) : failure.verdict!.failed!.check;
+  const failed = failure.verdict!.failed!.check;
   const check = probedChecksOf(cars).find(({ id }) => id === failed);
   return check && probeOf(check, cars, failedFiles(failure));
 }

@@ -4,15 +4,11 @@
  */
 import type { Recent } from "../../queue/chain/message-schemas.ts";
 import type { Result } from "../../queue/chain/messages.ts";
-import { EARLY_SHARE } from "./probes.ts";
 
 /** The weight of the newest ticket in `failureRate`. */
 export const RATE_WEIGHT = 1 / 64;
 /** `runMs` rises at once, but falls by at most this factor with each landing: the next run may lack its caches. */
 const DECAY = 0.95;
-/** One slow test must not end early probes for good. Their length counts as at most this share of a run, and then decays. */
-const PROBE = { most: 1 / 4, decay: 0.98 };
-const MAX_SLOW_RERUNS = 8;
 /** A site that has decided no ticket for this long is taken to be gone. */
 const SITE_LIFETIME_MS = 3600_000;
 
@@ -30,40 +26,7 @@ export function recentAfter(before: Recent, result: Result): Recent {
   const others = before.sites?.filter((one) => one.site !== site) ?? [];
   const kernel = run?.kernel && { kernel: run.kernel };
   const sites = site === undefined ? others : [{ site, at, ...kernel }, ...others].slice(0, 2);
-  const figures = figuresAfter(before, result);
-  const probeMs = probeMsAfter(before, result, figures.runMs);
-  const slowReruns = slowRerunsAfter(before, result, figures.runMs);
-  return {
-    ...figures,
-    ...(probeMs > 0 && { probeMs }),
-    ...(slowReruns.length > 0 && { slowReruns }),
-    ...(sites.length > 0 && { sites }),
-  };
-}
-
-/**
- * A probe's limit may have come from a guess at the length of a run, so it is judged again by the measured one.
- * A refused ticket's test may have hung, which says nothing about `rerun`.
- */
-function slowRerunsAfter(
-  { slowReruns = [] }: Recent,
-  { agentq, landed }: Result,
-  runMs: number,
-): string[] {
-  if (!landed) return slowReruns;
-  const added = (agentq?.probes ?? [])
-    .filter(({ earlyMs = 0 }) => runMs > 0 && earlyMs > runMs * EARLY_SHARE)
-    .flatMap(({ slowRerun }) => slowRerun ?? []);
-  return [...new Set([...slowReruns, ...added])].slice(-MAX_SLOW_RERUNS);
-}
-
-function probeMsAfter({ probeMs = 0 }: Recent, { agentq }: Result, runMs: number): number {
-  // A probe that reached its limit must not hold back those of the next `rerun`.
-  const finished = agentq?.probes?.filter(({ slowRerun }) => slowRerun === undefined) ?? [];
-  const lengths = finished.flatMap(({ earlyMs }) => earlyMs ?? []);
-  return Math.floor(
-    lengths.length > 0 ? Math.min(...lengths, runMs * PROBE.most) : probeMs * PROBE.decay,
-  );
+  return { ...figuresAfter(before, result), ...(sites.length > 0 && { sites }) };
 }
 
 function figuresAfter(before: Recent, { landed, agentq }: Result): Recent {

@@ -23,9 +23,6 @@ interface Run {
 /** The check id of a probe begins with this. So its pass never counts for the whole check. */
 export const PROBE = "probe:";
 
-/** That of an early probe ends with this. See early-probes.ts. */
-export const EARLY = "early";
-
 export function kindOf({ subject }: Run): RunKind {
   if (subject.control) return subject.ofTip ? "tip control" : "control";
   if (subject.alone) return subject.checks[0]?.startsWith(PROBE) ? "probe" : "screening";
@@ -41,8 +38,6 @@ export function isControl(run: Run): boolean {
 export const isScreening = (run: Run): boolean => kindOf(run) === "screening";
 export const isWarmRetry = (run: Run): boolean => kindOf(run) === "warm retry";
 export const isProbe = (run: Run): boolean => kindOf(run) === "probe";
-export const isEarlyProbe = (run: Run): boolean =>
-  isProbe(run) && run.subject.checks[0]!.endsWith(`:${EARLY}`);
 
 /** Separates the probes and the flakes from the runs that are evidence. */
 export function apart<T extends Run & { readonly verdict: { isFlake?: boolean } | null }>(

@@ -58,15 +58,6 @@ type Failed = { readonly state: "failed"; readonly car: Car; readonly finding: F
 
 export type Place = { readonly ticket: TicketEntry } & (LeftOut | Passed | Open | Failed);
 
-/** See early-probes.ts. */
-export interface EarlyProbe {
-  readonly span: Span;
-  /** The last car that an earlier one has tested, or -1. */
-  readonly probedUpTo: number;
-  /** This machine has probed for long enough. */
-  readonly isSpent: boolean;
-}
-
 export interface Train {
   readonly places: readonly Place[];
   /** The runs that cover cars of this train. All others are obsolete. */
@@ -82,8 +73,6 @@ export interface Train {
   /** The probe that this machine should run next, and the one that it is running. */
   readonly probe?: Span | undefined;
   readonly runningProbe?: Fact | undefined;
-  /** The probe that goes before a whole run. */
-  readonly earlyProbe?: EarlyProbe | undefined;
   /** Set until the tip is known to pass a check that a run has failed. No ticket is judged meanwhile. */
   readonly doubt?: TipDoubt;
 }
