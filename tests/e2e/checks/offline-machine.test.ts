@@ -63,18 +63,6 @@ scenario("a change of the lock file copies only what warm installed, or is tiny"
   assert.equal(await hasSpare({ [LOCK]: "5" }), false);
 });
 
-scenario("an installation that 0.15 warmed gets a spare, also after other runs", async () => {
-  const { project, container } = await offlineContainer();
-  const state = container.env.AGENTQ_STATE;
-  const mark = fs.readdirSync(state, { recursive: true }).find((path) => path.endsWith(".warmed"));
-  fs.rmSync(join(state, mark));
-  assert.equal((await project.submit(container)).status, 0);
-  agentCommit(container, { [LOCK]: "2" });
-  await runJson(container, ["try"], 1);
-  git(container.dir, "reset", "-q", "--hard", "HEAD~");
-  assert.equal((await project.submit(container)).status, 0);
-});
-
 scenario(
   "a machine that cannot install a landed tip is unfit, even after earlier passes",
   async () => {

@@ -2,7 +2,7 @@
  * Keeps what `warm` has installed while `setup` installs again, because such a machine may have no registry. Any other
  * installation gets a spare only if it is tiny, since a copy can take much longer than the install.
  *
- *   <checkout>.warmed             names the conditions of the receipt that `warm` left. 0.15 drops new fields of a receipt.
+ *   <checkout>.warmed             names the conditions of the receipt that `warm` left
  *   spare-<checkout>/spare.json   the receipt, and the path of each part
  *   spare-<checkout>/0, 1, …      the parts
  *   spare-<checkout>/seal         the seals, with `install`
@@ -24,7 +24,6 @@ import type { LocalFile } from "../checkouts/local-files.ts";
 import { digestOf } from "../checkouts/traits.ts";
 import { removeCheckout, SPARE } from "../checkouts/unused-checkouts.ts";
 import { sealPath } from "../installs/seal.ts";
-import { readCacheState } from "./cache-state.ts";
 import { type Checkout, type FilledCheckout, trackedIn } from "./checkout-state.ts";
 import { quietly } from "../../../platform/quietly.ts";
 import { forgetSetup, madeBy, readReceipt, receiptPath, receiptSchema } from "./setup-receipt.ts";
@@ -123,9 +122,7 @@ async function save(
   if (!outputs.every((output) => isKept(output) || isLocal(output))) return;
   const spare = spareOf(path);
   dropSpare(path);
-  // Before 0.16, only the state of the caches records a warm-up.
-  const isWarmed = readText(`${path}.warmed`) === digestOf(receipt.conditions) ||
-    readCacheState(gitDir) === "warmed";
+  const isWarmed = readText(`${path}.warmed`) === digestOf(receipt.conditions);
   try {
     if (!isWarmed && !isTiny(path, parts)) return;
     fs.mkdirSync(spare);

@@ -26,9 +26,7 @@ export function noteOwner(directory: string, repository: string): void {
 export function isOrphan(directory: string): boolean {
   return attempt(() => {
     const { repository, view } = Owner.parse(JSON.parse(readOwner(directory) ?? ""));
-    const here = viewOf(repository);
-    // Versions before 0.14 store the view itself.
-    return [here, digestOf(here)].includes(view) &&
+    return view === digestOf(viewOf(repository)) &&
       !fs.statSync(repository, { throwIfNoEntry: false });
   }) ?? false;
 }
