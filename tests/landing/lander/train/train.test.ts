@@ -227,16 +227,26 @@ describe("blame", () => {
     assert.match(report, /without this ticket too/);
   });
 
-  test("the submitter's machine, having passed the check, needs no control run, and the report says how to reproduce", async () => {
+  test("the submitter's machine, having passed the check, still makes a control run, and the report says how to reproduce", async () => {
     const fleet = await queued({}, ["good", "bad"]);
     await fleet.run(fleet.land("lander", fleet.machine("agent1")));
     const { agentq, report } = (await fleet.results())[1];
-    assert.deepEqual(fleet.spans(), ["0-0", "1-1"]);
+    assert.deepEqual(fleet.started.map(({ subject }) => subject.control), [false, false, true]);
     assert.equal(agentq.blame, "ticket");
     assert.match(
       report,
       new RegExp(`on agent1, on commit ${agentq.run.commit.slice(0, 12)}.*agentq try`),
     );
+  });
+
+  test("a check that begins to fail without any change is blamed on the branch", async () => {
+    const fleet = await queued({}, ["good"]);
+    const machine = fleet.machine("agent0");
+    await fleet.run(fleet.land("agent0", machine));
+    machine.options.fault = "stray";
+    await fleet.run(fleet.submit("agent0", "good-1"));
+    await fleet.run(fleet.wait("agent0", machine, 1));
+    assert.equal((await fleet.results())[1].agentq.blame, "branch");
   });
 });
 
