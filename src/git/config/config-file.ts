@@ -166,7 +166,7 @@ export function parseBoolean(value: string | null): boolean | undefined {
 }
 
 /** Parses an integer of any size with an optional suffix k, m or g. Returns undefined for other text. */
-export function parseBigInteger(value: string): bigint | undefined {
+function parseBigInteger(value: string): bigint | undefined {
   const match = /^\s*([+-]?)(0x[0-9a-f]+|0[0-7]*|[1-9][0-9]*)([kmg]?)$/i.exec(value);
   if (!match) return undefined;
   const digits = match[2]!;

@@ -5,7 +5,6 @@ import { chmodSync, cpSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
-import { doctor } from "../harness/doctor.ts";
 import { checkLaws } from "../harness/laws.ts";
 import { allRefs, makeOrigin, setHook, tipOf } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -110,27 +109,6 @@ scenario(
     assert.equal((await runJson(a, submit)).landed, bad);
   },
 );
-
-scenario("submit and doctor name an origin setting that would abort receive-pack", async () => {
-  const origin = makeOrigin();
-  const a = makeAgent(origin);
-  const commit = agentCommit(a, { "a.txt": "a\n" });
-  for (
-    const [key, value, sound] of [
-      ["receive.autogc", "perhaps", "false"],
-      ["core.compression", "99", "9"],
-    ] as const
-  ) {
-    git(origin.dir, "config", key, value);
-    const { error } = await runJson(a, ["submit"], 2);
-    assert.equal(error.code, "config-invalid");
-    assert.ok(error.message.includes(`The origin's ${key} is "${value}"`), error.message);
-    const { of } = await doctor(a);
-    assert.deepEqual([of("push").status, of("push").message], ["fail", error.message]);
-    git(origin.dir, "config", key, sound);
-  }
-  assert.equal((await runJson(a, ["submit"])).landed, commit);
-});
 
 scenario(
   "submit and doctor fail when uploadpack.hideRefs hides the queue",

@@ -3,13 +3,13 @@ import { existsSync } from "node:fs";
 import { isAgentqError } from "../../../errors.ts";
 import { parseCommitLinks } from "../../objects/commit.ts";
 import type { GitConfig } from "../../config/config.ts";
+import { parseBoolean } from "../../config/config-file.ts";
 import { type Enumerated, newCommits } from "../../history/enumerate.ts";
 import { writePack } from "../../pack/pack-write.ts";
 import { readRefUncached, type RefDirectories } from "../../refs/refs.ts";
 import type { Repository } from "../../repository/repository.ts";
 import type { ObjectReader, Oid, RefUpdate } from "../../types.ts";
 import { hiddenRefs } from "./hidden-refs.ts";
-import { checkReceiveSettings, denyCurrentBranch, maxInputSize } from "./receive-settings.ts";
 import { resolveRef } from "./ref-transaction.ts";
 import { namesIn, readText } from "../../files.ts";
 
@@ -42,7 +42,7 @@ type Place = RefDirectories & Pick<Repository, "bare">;
 
 /**
  * The first update that the origin's settings refuse, or null. `objects` reads both the clone and the origin.
- * @throws `config-invalid` for settings that receive-pack rejects too
+ * @throws `config-invalid` if a setting that it needs is invalid
  */
 export function refusedByPolicy(
   origin: Place,
@@ -50,7 +50,6 @@ export function refusedByPolicy(
   updates: readonly RefUpdate[],
   objects: ObjectReader,
 ): Refusal | null {
-  checkReceiveSettings(config);
   const proc = config.getAll("receive.procReceiveRefs");
   const noFastForwards = config.getBoolean("receive.denyNonFastForwards") ?? false;
   let checkedOut: Map<string, string> | undefined;
@@ -82,8 +81,9 @@ export function tooLarge(
   objects: ObjectReader,
   list: readonly Enumerated[],
 ): string | null {
-  const limit = maxInputSize(config);
-  if (limit === null || list.length === 0) return null;
+  // As in git, 0 means no limit, and a negative limit rejects every pack.
+  const limit = config.getInteger("receive.maxInputSize") ?? 0;
+  if (limit === 0 || list.length === 0) return null;
   let size = 0;
   for (const chunk of writePack(objects, list, { thin: true })) {
     if ((size += chunk.length) > limit) {
@@ -135,6 +135,16 @@ function returnBranches(gitDir: string): string[] {
   const bisected = existsSync(`${gitDir}/BISECT_LOG`) ? line("BISECT_START") : null;
   return [rebased, bisected].filter((name) => name !== null && name !== "")
     .map((name) => name!.startsWith("refs/") ? name! : `refs/heads/${name}`);
+}
+
+/** How to treat a push to a checked-out branch (`receive.denyCurrentBranch`). */
+function denyCurrentBranch(config: GitConfig): "refuse" | "ignore" | "updateInstead" {
+  const value = config.entries().findLast(({ key }) => key === "receive.denycurrentbranch")?.value;
+  const word = value?.toLowerCase();
+  if (word === "updateinstead") return "updateInstead";
+  if (word === "ignore" || word === "warn") return "ignore";
+  // A key without `=` means true. Both true and an unset key mean "refuse".
+  return value !== undefined && parseBoolean(value) === false ? "ignore" : "refuse";
 }
 
 function currentBranchRefusal(config: GitConfig, where: string): string | null {
