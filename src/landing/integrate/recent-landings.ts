@@ -8,7 +8,6 @@ import { sameVersion } from "../../merge/entry.ts";
 import { RECENT_LANDINGS, type RecordedLanding } from "../../merge/gate/undone.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import type { Landing } from "../queue/chain/landings.ts";
-import { isBehindGap } from "../queue/chain/messages.ts";
 import type { BranchConfig } from "../settings/branch-config.ts";
 import { claimedCandidate } from "./merge-commit.ts";
 
@@ -71,15 +70,11 @@ export function touchesRecentWork(
   }
 }
 
-/** The newest landings, as far as the origin still has their results. */
+/** The newest landings. */
 export async function recentLandings(all: AsyncIterable<Landing>): Promise<RecordedLanding[]> {
   const recent: RecordedLanding[] = [];
-  try {
-    for await (const { tip, landed } of all) {
-      if (tip === null || recent.push({ tip, landed }) === RECENT_LANDINGS) break;
-    }
-  } catch (error) {
-    if (!isBehindGap(error)) throw error;
+  for await (const { tip, landed } of all) {
+    if (tip === null || recent.push({ tip, landed }) === RECENT_LANDINGS) break;
   }
   return recent;
 }

@@ -1,6 +1,5 @@
 /** Computes the figures of `stats` and `report` from finished tickets. */
 import { groupBy } from "../../platform/group-by.ts";
-import { nullIfGap } from "../queue/chain/messages.ts";
 import { REASONS } from "../queue/chain/reasons.ts";
 import type { Queue, Snapshot } from "../queue/chain/snapshot.ts";
 import { countWaiting } from "./activity.ts";
@@ -43,7 +42,7 @@ export function createTally(): Tally {
   return {
     async readFirstSubmits({ chains }, { queue: head }, signal) {
       for (const number of tasksBegunEarlier(attempts)) {
-        const entry = await chains.find("queue", head!, number, signal).catch(nullIfGap);
+        const entry = await chains.find("queue", head!, number, signal);
         const time = entry && validTime(entry.message.agentq?.submittedAt ?? entry.seconds * 1000);
         if (time) firstSubmits.set(number, time);
       }

@@ -1,9 +1,7 @@
 /** Finds commits that a server will not serve by id, by fetching its refs at increasing depths. */
-import { AgentqError } from "../../../errors.ts";
 import { createBoundedCache } from "../../objects/bounded-cache.ts";
 import type { Oid, RawObject } from "../../types.ts";
 import type { Advertisement } from "./advertisement.ts";
-import { aroundGaps, type Gap } from "./gaps.ts";
 import type { NearRefs } from "./near-refs.ts";
 import { canDeepen, type FetchRequest } from "./upload-pack.ts";
 import { bringsFiles, type Listed, scanCommits, scopes, type UploadWire } from "./upload-wire.ts";
@@ -45,46 +43,23 @@ export function behindRefs(wire: UploadWire, listed: Listed, near: NearRefs): Be
       const server = await wire.describe(signal);
       const isCostly = bringsFiles(wire, server);
       const depths = [...canDeepen(server) ? DEPTHS : [], undefined];
-      let gap: Gap | undefined;
-      for (const scope of await scopes(wire, listed, signal)) {
-        const { isAll, head, tips } = scope;
+      for (const { isAll, head, tips } of await scopes(wire, listed, signal)) {
         // Claiming to have HEAD keeps the project's files out of the pack, even without a filter.
         const haves = isAll || head === undefined ? [] : [head];
-        await aroundGaps(wire, scope, signal, async (gaps) => {
-          const above = gaps.find(({ parents }) => wanted.has(parents[0]!));
-          if (above) throw behindGap(wire, above);
-          [gap] = gaps;
-          const shallow = gaps.map(({ commit }) => commit);
-          // Use no depth if there is a gap, because a depth makes git walk past shallow commits.
-          isNear = !isAll && !gap && depths.length > 1 && isCostly;
-          for (const look of isNear ? near.looks() : []) {
-            const finds = await brings((used) => {
-              const narrow = look(used);
-              return { ...narrow, haves: [...haves, ...narrow.haves] };
-            });
-            if (finds) return;
-          }
-          isNear = false;
-          for (const depth of gap ? [undefined] : depths) {
-            if (await brings((used) => ({ wants: tips(used), haves, shallow, depth }))) return;
-          }
-        });
-        if (found.size === wanted.size) return found;
+        isNear = !isAll && depths.length > 1 && isCostly;
+        for (const look of isNear ? near.looks() : []) {
+          const finds = await brings((used) => {
+            const narrow = look(used);
+            return { ...narrow, haves: [...haves, ...narrow.haves] };
+          });
+          if (finds) return found;
+        }
+        isNear = false;
+        for (const depth of depths) {
+          if (await brings((used) => ({ wants: tips(used), haves, depth }))) return found;
+        }
       }
-      if (gap) throw behindGap(wire, gap);
       return found;
     },
   };
-}
-
-function behindGap({ name }: UploadWire, { commit, absent }: Gap): AgentqError {
-  return new AgentqError(
-    "object-missing",
-    `${name} lacks commit ${absent}, so over protocol 0 it cannot send commits older than ${commit}.`,
-    {
-      hint:
-        "Restore that commit in the origin (run git fsck there), or enable protocol 2 on the server.",
-      details: { gap: absent },
-    },
-  );
 }

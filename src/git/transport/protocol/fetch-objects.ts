@@ -14,7 +14,6 @@ import { fetchedList } from "../../refs/fetched-list.ts";
 import { indexPack } from "../../pack/index-pack.ts";
 import { tidyPacks } from "../../pack/pack-tidy.ts";
 import type { FetchOptions, FetchTarget, Oid } from "../../types.ts";
-import { aroundGaps, type Gap } from "./gaps.ts";
 import { canFilter, type FetchRequest } from "./upload-pack.ts";
 import {
   fetchPack,
@@ -66,7 +65,6 @@ export async function fetchObjects(
     )
     : [];
   haves.unshift(...children.filter((oid) => !haves.includes(oid)));
-  let gaps: readonly Gap[] = [];
   let refusal = null as AgentqError | null;
 
   function remember(sent: readonly Oid[]): void {
@@ -82,13 +80,12 @@ export async function fetchObjects(
     haves: readonly Oid[],
     { thin = !promisor, filter }: Pick<FetchRequest, "thin" | "filter"> = {},
   ): Promise<boolean> {
-    const ends = [...shallow, ...gaps.map(({ commit }) => commit)];
     let sent: readonly Oid[] = [];
     try {
       const path = await fetchPack(
         wire,
-        depth || ends.length > 0 ? "shallow" : "objects",
-        (used) => ({ wants: sent = asked(used), haves, shallow: ends, depth, thin, filter }),
+        depth || shallow.length > 0 ? "shallow" : "objects",
+        (used) => ({ wants: sent = asked(used), haves, shallow, depth, thin, filter }),
         signal,
         (pack, format) =>
           indexPack(pack, into.packDirectory, {
@@ -103,8 +100,6 @@ export async function fetchObjects(
         tidyPacks(into.packDirectory, 0, into.format);
         into.refresh();
       }
-      // Refs that were cut off at a gap are incomplete, so they are not recorded.
-      if (gaps.length > 0) return missing.every((oid) => isWhole(into, oid, whole));
       remember(sent);
       return absent().length === 0;
     } catch (error) {
@@ -162,21 +157,8 @@ export async function fetchObjects(
     }
   }
   for (const scope of await scopes(wire, listed, signal)) {
-    const lacked = () => missing.find((oid) => gaps.some((gap) => gap.absent === oid));
-    const isHere = await aroundGaps(wire, scope, signal, async (found) => {
-      gaps = found;
-      if (lacked()) return false;
-      const before = refusal;
-      if (await brings(scope.tips, haves)) return true;
-      if (haves.length > 0 && (promisor || isOld) && await brings(scope.tips, [])) return true;
-      if (refusal !== before) throw refusal;
-      return false;
-    }).catch((error) => {
-      if (error !== refusal) throw error;
-    });
-    if (isHere) return;
-    denied ??= lacked();
-    if (lacked()) break;
+    if (await brings(scope.tips, haves)) return;
+    if (haves.length > 0 && (promisor || isOld) && await brings(scope.tips, [])) return;
   }
   const [oid = missing[0]] = absent();
   throw new AgentqError("object-missing", `${wire.name} did not send ${oid}.`, {

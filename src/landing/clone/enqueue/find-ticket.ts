@@ -1,6 +1,5 @@
 /** Finds a recorded submission's ticket in the queue. */
 import { numberOf, type TicketEntry } from "../../queue/chain/chain.ts";
-import { isBehindGap } from "../../queue/chain/messages.ts";
 import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
 import { wasSent } from "../outbox/state.ts";
 import type { SubmissionRecord } from "../outbox/submissions.ts";
@@ -61,10 +60,7 @@ export async function recentTicket(
     const its = at.message.agentq;
     if (its?.submission === submission) return at;
     if (its && (its.submittedAt ?? Infinity) < submittedAt - RECENT.ms) return null;
-    at = await queue.chains.before("queue", at, signal).catch((error) => {
-      if (isBehindGap(error)) return null;
-      throw error;
-    });
+    at = await queue.chains.before("queue", at, signal);
   }
   return null;
 }

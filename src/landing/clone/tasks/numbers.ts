@@ -1,7 +1,6 @@
 /** A queue that was wiped or restored from a backup gives its numbers out again, so a record's number may be another task's. */
 import { numberOf } from "../../queue/chain/chain.ts";
 import { findResult } from "../../queue/chain/early.ts";
-import { nullIfGap } from "../../queue/chain/messages.ts";
 import { readSnapshot } from "../../queue/chain/snapshot.ts";
 import { taskQueueOf } from "./events.ts";
 import type { QueueView } from "./ledger/read.ts";
@@ -17,13 +16,13 @@ export async function isAnothers(
   signal: AbortSignal,
 ): Promise<boolean> {
   if (ticket > numberOf(snapshot.queue)) return false;
-  const entry = await queue.chains.find("queue", snapshot.queue!, ticket, signal).catch(nullIfGap);
-  if (entry === null || entry.message.agentq?.task === id) return false;
+  const entry = await queue.chains.find("queue", snapshot.queue!, ticket, signal);
+  if (entry.message.agentq?.task === id) return false;
   const isOwn = (commit: string | undefined): boolean =>
     tickets.some(({ candidate }) => candidate === commit);
   if (isOwn(entry.message.candidate)) return false;
   // `purge` leaves the real candidate only in the result.
-  const result = await findResult(queue, snapshot, ticket, signal).catch(nullIfGap);
+  const result = await findResult(queue, snapshot, ticket, signal);
   return !isOwn(result?.message.candidate);
 }
 

@@ -1,7 +1,6 @@
 /** Brings a clone's records up to date with the ledger. The origin wins wherever the two differ. */
 import { numberOf } from "../../queue/chain/chain.ts";
 import { findResult, hasResult } from "../../queue/chain/early.ts";
-import { nullIfGap } from "../../queue/chain/messages.ts";
 import { REASONS } from "../../queue/chain/reasons.ts";
 import { readControl } from "../../queue/lease/control.ts";
 import { isSameOrigin } from "../../queue/objects/same-origin.ts";
@@ -104,7 +103,7 @@ async function noteLanding(
 ): Promise<boolean> {
   const [only, other] = currentTickets(task);
   if (other || only!.ticket === null || only!.reason !== null) return false;
-  const result = await findResult(queue, snapshot, only!.ticket, signal).catch(nullIfGap);
+  const result = await findResult(queue, snapshot, only!.ticket, signal);
   if (!result?.message.landed || result.message.candidate !== only!.candidate) return false;
   await recordResult(store, task, result);
   return true;
@@ -119,11 +118,9 @@ async function withMovedTasks(
   const place = taskQueueOf(queue);
   async function hasTicket({ ticket, candidate }: Attempt, { id }: Task): Promise<boolean> {
     if (ticket === null || ticket > numberOf(snapshot.queue)) return false;
-    const entry = await queue.chains.find("queue", snapshot.queue!, ticket, signal).catch(
-      nullIfGap,
-    );
-    const task = entry?.message.agentq?.task;
-    return task === undefined ? entry?.message.candidate === candidate : task === id;
+    const entry = await queue.chains.find("queue", snapshot.queue!, ticket, signal);
+    const task = entry.message.agentq?.task;
+    return task === undefined ? entry.message.candidate === candidate : task === id;
   }
 
   const tasks: Task[] = [];
@@ -155,7 +152,7 @@ async function copyFromLedger(
   const derived = shared?.tickets ?? [];
   const refused = shared?.result && !shared.result.landed &&
     !task.tickets.some(({ ticket, files }) => ticket === shared.last.ticket && files) &&
-    await findResult(queue, snapshot, shared.last.ticket, signal).catch(nullIfGap);
+    await findResult(queue, snapshot, shared.last.ticket, signal);
   const isNewVersion = shared &&
     matchTickets(task, derived).unseen.some(({ candidate }) =>
       !task.tickets.some((one) => one.candidate === candidate)

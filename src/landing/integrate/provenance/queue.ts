@@ -1,7 +1,6 @@
 /** What the queue knows about a candidate's commits. Each part is read only when it is needed. */
 import { numberOf } from "../../queue/chain/chain.ts";
 import { hasResult, landingsOf } from "../../queue/chain/early.ts";
-import { isBehindGap } from "../../queue/chain/messages.ts";
 import { ticketsFrom } from "../../queue/chain/read-ahead.ts";
 import { readRemoved } from "../../queue/chain/removed.ts";
 import type { Queue, Snapshot } from "../../queue/chain/snapshot.ts";
@@ -28,8 +27,7 @@ export async function overtakenBy(
   const first = Math.max(snapshot.next, number - MAX_OVERTAKEN);
   if (first >= number) return [];
   const { cancelled } = await readControl(queue, snapshot.lock, signal);
-  const tickets = await ticketsFrom(queue, snapshot, first, number - first, signal)
-    .catch((error) => isBehindGap(error) ? [] : Promise.reject(error));
+  const tickets = await ticketsFrom(queue, snapshot, first, number - first, signal);
   return tickets.filter((one) =>
     !one.message.agentq?.urgent && !cancelled.includes(numberOf(one)) &&
     !hasResult(snapshot, numberOf(one))

@@ -9,7 +9,7 @@ import { type ChainReader, numberOf, type ResultEntry } from "./chain.ts";
 import { type Landing, resultsInTime } from "./landings.ts";
 import { standingResult } from "./overwritten.ts";
 import type { Queue, Snapshot } from "./snapshot.ts";
-import { isBehindGap, NO_TIP } from "./messages.ts";
+import { NO_TIP } from "./messages.ts";
 
 /** The ticket's result in `early`, if `done` does not have it yet. */
 export function earlyResult(
@@ -78,9 +78,6 @@ export async function* resultsSince(
     yield at;
     const isOlder = (at.message.agentq?.endedAt ?? Infinity) < seconds * 1000 - CLOCK_SKEW_MS;
     if (isOlder && at.message.agentq?.overtook === undefined) return;
-    at = await chains.before("done", at, signal, Math.min(limit + 1, 32)).catch((error) => {
-      if (!isBehindGap(error)) throw error;
-      return null;
-    });
+    at = await chains.before("done", at, signal, Math.min(limit + 1, 32));
   }
 }

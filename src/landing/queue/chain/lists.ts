@@ -7,7 +7,7 @@ import {
   type NumberedChain,
   numberOf,
 } from "./chain.ts";
-import { isBehindGap, type SkipList } from "./messages.ts";
+import { type SkipList } from "./messages.ts";
 import { blockList, blockParts, nextSkipList } from "./skip.ts";
 
 /** The lists as stored in the message. */
@@ -37,7 +37,7 @@ export async function listsAfter<C extends NumberedChain>(
     return block.length > 0 ? { skip, block } : { skip };
   } catch (error) {
     // An earlier skip list is corrupt. The block is optional, so leave it out.
-    if (isAgentqError(error, "corrupt-chain") || isBehindGap(error)) return { skip };
+    if (isAgentqError(error, "corrupt-chain")) return { skip };
     throw error;
   }
 }
@@ -61,7 +61,7 @@ async function skipAfter<C extends NumberedChain>(
     }
   } catch (error) {
     // Ignore corruption before the head. Whoever reads those entries will report it.
-    if (!isAgentqError(error, "corrupt-chain") && !isBehindGap(error)) throw error;
+    if (!isAgentqError(error, "corrupt-chain")) throw error;
   }
   // Compute the lists that those entries would have had.
   let list: SkipList | undefined = without.at(-1)!.message.agentq?.skip;

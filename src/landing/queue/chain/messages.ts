@@ -5,7 +5,7 @@
  * which other clients ignore and may omit. Unknown fields are preserved.
  */
 import { Buffer } from "node:buffer";
-import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { AgentqError } from "../../../errors.ts";
 import type { Oid } from "../../../git/types.ts";
 import {
   type Genesis,
@@ -138,12 +138,3 @@ export function boundedList(list: readonly string[]): string[] {
   }
   return kept;
 }
-
-/** Whether an entry is unreadable because the origin lacks a later ticket's candidate (protocol/gaps.ts). */
-export function isBehindGap(error: unknown): boolean {
-  return isAgentqError(error, "object-missing") && error.details?.gap !== undefined;
-}
-
-/** A handler for reads that can do without the entries behind a gap. */
-export const nullIfGap = (error: unknown): null | Promise<never> =>
-  isBehindGap(error) ? null : Promise.reject(error);

@@ -18,7 +18,7 @@ import {
   type TicketEntry,
 } from "./chain.ts";
 import type { EntryCache } from "./entry-cache.ts";
-import { corruptChain, isBehindGap } from "./messages.ts";
+import { corruptChain } from "./messages.ts";
 import {
   assertNoCollision,
   checkpointRef,
@@ -205,14 +205,10 @@ async function readHeads(
     lanes,
   );
   // Reject a head that does not continue its chain. The cache makes this a one-time read.
-  const checkDone = () => heads.done && chains.before("done", heads.done, signal);
-  try {
-    await Promise.all([heads.queue && chains.before("queue", heads.queue, signal), checkDone()]);
-  } catch (error) {
-    if (!isBehindGap(error)) throw error;
-    // Both checks shared the failed request.
-    await checkDone();
-  }
+  await Promise.all([
+    heads.queue && chains.before("queue", heads.queue, signal),
+    heads.done && chains.before("done", heads.done, signal),
+  ]);
   return heads;
 }
 

@@ -7,7 +7,6 @@ import { type TicketEntry } from "../../../queue/chain/chain-entry.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { findResult } from "../../../queue/chain/early.ts";
 import { type Ticket } from "../../../queue/chain/message-schemas.ts";
-import { nullIfGap } from "../../../queue/chain/messages.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import { readControl } from "../../../queue/lease/control.ts";
 import { runsInProgress } from "../../../reports/activity.ts";
@@ -33,8 +32,7 @@ export async function taskFactsOf(
   const { snapshot } = session;
   const { ticket, agentq: terms } = message;
   const termsOf = async (number: number): Promise<Ticket["agentq"]> =>
-    (await ticketEntry(context, session, number).catch(nullIfGap))
-      ?.message.agentq;
+    (await ticketEntry(context, session, number)).message.agentq;
   const facts: TaskFacts = {};
   if (terms?.task !== undefined) facts.number = terms.follows?.first ?? ticket;
   const below = parentLink(terms?.after)?.ticket;

@@ -8,7 +8,6 @@ import { inQueueOfTicket, withBranchOf } from "../../call/queue-for.ts";
 import type { LandingSession } from "../../call/session.ts";
 import { CHANGES_REQUESTED } from "../../../queue/chain/decision-text.ts";
 import { findResult } from "../../../queue/chain/early.ts";
-import { nullIfGap } from "../../../queue/chain/messages.ts";
 import { documentOfResult } from "../../../reports/documents/documents.ts";
 import { flagsForNumbers } from "../../submission/sharing/lookup.ts";
 import { commandOf } from "../../../clone/tasks/refusal/table.ts";
@@ -69,7 +68,7 @@ async function commandHere(
 ): Promise<string | null> {
   const { queue, snapshot } = session;
   const result = needs &&
-    await findResult(queue, snapshot, ticket, context.signal).catch(nullIfGap);
+    await findResult(queue, snapshot, ticket, context.signal);
   if (result?.message.agentq?.number === undefined) return command;
   const { stepFinder } = await import("../../submission/conclude/step.ts");
   const step = await stepFinder(context, session)(documentOfResult(result), result.message);

@@ -15,7 +15,6 @@ import { summaryOf } from "../../../integrate/provenance/commits.ts";
 import { revertOf } from "../../../integrate/provenance/reverts.ts";
 import { readingTip } from "../../../queue/objects/read-tip.ts";
 import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
-import { nullIfGap } from "../../../queue/chain/messages.ts";
 import { CHECKPOINT_EVERY } from "../../../queue/chain/names.ts";
 import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
 import type { TaskSummary } from "../../../reports/worktrees/schemas.ts";
@@ -104,14 +103,13 @@ async function mayHaveReverts(
   if (count <= 0) return false;
   // The ledger can skip a long range.
   if (count > CHECKPOINT_EVERY) return true;
-  const isRevert = (entry: TicketEntry | null): boolean =>
-    entry?.message.agentq?.reverts !== undefined;
-  const entries = await ticketsFrom(queue, snapshot, from, count, signal).catch(nullIfGap);
-  if (entries === null || entries.some(isRevert)) return true;
+  const isRevert = (entry: TicketEntry): boolean => entry.message.agentq?.reverts !== undefined;
+  const entries = await ticketsFrom(queue, snapshot, from, count, signal);
+  if (entries.some(isRevert)) return true;
   // A task's later tickets need not repeat what it reverts.
   const earlier = entries.flatMap(({ message }) => message.agentq?.follows?.first ?? [])
     .filter((first) => first < from)
-    .map((first) => queue.chains.find("queue", snapshot.queue!, first, signal).catch(nullIfGap));
+    .map((first) => queue.chains.find("queue", snapshot.queue!, first, signal));
   return (await Promise.all(earlier)).some(isRevert);
 }
 

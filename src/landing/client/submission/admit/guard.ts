@@ -3,7 +3,6 @@ import { AgentqError } from "../../../../errors.ts";
 import { originUrl } from "../../../../git/transport/origin.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { landingsOf } from "../../../queue/chain/early.ts";
-import { isBehindGap } from "../../../queue/chain/messages.ts";
 import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
 import { guard, type GuardOptions, refuseNotices } from "../../../clone/enqueue/guard.ts";
@@ -71,15 +70,11 @@ async function landedCandidates(
   const wanted = new Set(commits);
   const found: Oid[] = [];
   let searched = 0;
-  try {
-    for await (const { ticket, candidate } of landingsOf(chains, snapshot, signal)) {
-      if (++searched > MAX_LANDINGS) break;
-      if (!wanted.has(candidate)) continue;
-      const { message } = await chains.find("queue", snapshot.queue!, ticket, signal);
-      if (message.candidate === candidate) found.push(candidate);
-    }
-  } catch (error) {
-    if (!isBehindGap(error)) throw error;
+  for await (const { ticket, candidate } of landingsOf(chains, snapshot, signal)) {
+    if (++searched > MAX_LANDINGS) break;
+    if (!wanted.has(candidate)) continue;
+    const { message } = await chains.find("queue", snapshot.queue!, ticket, signal);
+    if (message.candidate === candidate) found.push(candidate);
   }
   return found;
 }

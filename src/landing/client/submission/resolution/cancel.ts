@@ -3,7 +3,6 @@ import type { Context } from "../../call/context.ts";
 import { type LandingSession, ticketEntry, withNewSnapshot } from "../../call/session.ts";
 import { numberOf, type TicketEntry } from "../../../queue/chain/chain.ts";
 import { hasResult } from "../../../queue/chain/early.ts";
-import { isBehindGap } from "../../../queue/chain/messages.ts";
 import { ticketsFrom } from "../../../queue/chain/read-ahead.ts";
 import { originalOf } from "../../../clone/tasks/alternatives.ts";
 import { cancelIn } from "../deliver/cancel.ts";
@@ -20,9 +19,7 @@ export async function cancelWithAlternatives(
   session: LandingSession,
   ticket: number,
 ): ReturnType<typeof cancelIn> {
-  const others = await waitingAlternatives(context, session, ticket).catch((error) =>
-    isBehindGap(error) ? [] : Promise.reject(error)
-  );
+  const others = await waitingAlternatives(context, session, ticket);
   const outcomes = [await cancelIn(context, session, ticket)];
   for (const other of others) {
     outcomes.push(await cancelIn(context, await withNewSnapshot(context, session), other));

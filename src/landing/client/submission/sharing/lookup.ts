@@ -5,7 +5,6 @@ import { assertNumberStands } from "../../call/lost-number.ts";
 import { stateOrNull, ticketEntry } from "../../call/session.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { findResult } from "../../../queue/chain/early.ts";
-import { nullIfGap } from "../../../queue/chain/messages.ts";
 import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
 import { readControl } from "../../../queue/lease/control.ts";
 import { originalOf } from "../../../clone/tasks/alternatives.ts";
@@ -54,8 +53,8 @@ export async function taskOfTicket(
   ticket: number,
 ): Promise<SharedTask | undefined> {
   if (ticket > numberOf(view.snapshot.queue)) return undefined;
-  const entry = await ticketEntry(context, view, ticket).catch(nullIfGap);
-  const from = originalOf({ ticket, after: entry?.message.agentq?.after })!;
+  const entry = await ticketEntry(context, view, ticket);
+  const from = originalOf({ ticket, after: entry.message.agentq?.after })!;
   return (await ledgerSince(context, view, from)).taskOf(ticket);
 }
 

@@ -9,7 +9,6 @@ import {
   numberOf,
 } from "../../../queue/chain/chain.ts";
 import { readClaims } from "../../../queue/chain/claims.ts";
-import { nullIfGap } from "../../../queue/chain/messages.ts";
 import { standingResult } from "../../../queue/chain/overwritten.ts";
 import { readAhead } from "../../../queue/chain/read-ahead.ts";
 import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
@@ -83,7 +82,7 @@ export async function readRange(
       if (known[index]?.oid === at.oid) return [...known.slice(0, index + 1), ...rows.reverse()];
       rows.push({ ...await toRow(at), oid: at.oid });
       if (rows.length % ROWS_AT_ONCE === 0) await systemClock.sleep(0, signal);
-      at = numberOf(at) === from ? null : await chains.before(chain, at, signal).catch(nullIfGap);
+      at = numberOf(at) === from ? null : await chains.before(chain, at, signal);
     }
     return rows.reverse();
   }
@@ -128,16 +127,13 @@ async function withPrefetched(
   if (!chains.isRemote()) return queue;
   if (ranges.every(({ top, lowest }) => numberOf(top) - lowest <= SHORT)) {
     await Promise.all(
-      ranges.map(({ chain, top, lowest }) =>
-        top && readAhead(chains, chain, top, lowest, signal).catch(nullIfGap)
-      ),
+      ranges.map(({ chain, top, lowest }) => top && readAhead(chains, chain, top, lowest, signal)),
     );
     return queue;
   }
   expectMuchWork();
   const heads = [snapshot.decisionsHead, snapshot.claimsHead].filter((oid) => oid !== undefined);
-  const fetched = await prefetchRanges(queue, ranges, heads, signal).catch(nullIfGap);
-  if (fetched === null) return queue;
+  const fetched = await prefetchRanges(queue, ranges, heads, signal);
   const get = (oid: Oid): Uint8Array | undefined => fetched.get(oid) ?? chains.commits.get(oid);
   const readCommits: Origin["readCommits"] = (oids, ...rest) =>
     oids.every((oid) => fetched.has(oid))

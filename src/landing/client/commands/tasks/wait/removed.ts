@@ -15,7 +15,6 @@ import { lastTicket, type Task } from "../../../../clone/tasks/task.ts";
 import { summaryOf } from "../../../../integrate/provenance/commits.ts";
 import { survivorOf } from "../../../../integrate/provenance/reverts.ts";
 import { hasResult } from "../../../../queue/chain/early.ts";
-import { isBehindGap } from "../../../../queue/chain/messages.ts";
 import { readSnapshot, type Snapshot } from "../../../../queue/chain/snapshot.ts";
 import { unfinishedPublication } from "../../../../queue/lease/branch-state.ts";
 import { readControl } from "../../../../queue/lease/control.ts";
@@ -120,8 +119,7 @@ async function isKept(context: Context, session: LandingSession, task: Task): Pr
     "../../../submission/sharing/on-branch.ts"
   );
   const landed = lastTicket(task).landed!;
-  const recorded = await landingOfTicket(context, session, lastTicket(task).ticket!)
-    .catch((error) => isBehindGap(error) ? null : Promise.reject(error));
+  const recorded = await landingOfTicket(context, session, lastTicket(task).ticket!);
   const landing = recorded?.landed === landed ? recorded : null;
   if (landing && (await presenceOnBranch(context, session, landing)).isPresent) return true;
   const place = { clone: context.repository(), signal: context.signal };
