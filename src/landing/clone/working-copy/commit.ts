@@ -143,8 +143,7 @@ export async function commit(
       const cacheTree = writeTree(objects, draft.entries, base);
       const content = serializeCommit({
         tree: cacheTree.oid!,
-        // The conflict of a rebuild by 0.4 has HEAD on both sides.
-        parents: [...new Set(parents)],
+        parents,
         author,
         committer,
         message,

@@ -18,7 +18,6 @@ import { parseCommit } from "../../../../git/objects/commit.ts";
 import { sparseMatcher } from "../../../../git/paths/sparse.ts";
 import { setSymbolicRef, updateRef } from "../../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
-import { noteUnignored } from "../../../../git/worktree/unignored.ts";
 import { untrackedPaths } from "../../../../git/worktree/untracked.ts";
 import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
 import { replaceFileDurable } from "../../../../platform/fs/durable.ts";
@@ -38,7 +37,7 @@ const journalSchema = z.object({
   keep: z.optional(z.object({ ref: z.string(), commit: oid })),
   /** The ref of the work that comes back. It is removed at the end. */
   release: z.optional(z.object({ ref: z.string(), commit: oid })),
-  /** Set once all files are written. Only a journal of 0.16 or earlier lists files, which the switch has stopped ignoring. */
+  /** Set once all files are written. Its content is not read. */
   unignored: z.optional(z.array(z.string())),
 });
 export type SwitchJournal = z.infer<typeof journalSchema>;
@@ -53,14 +52,13 @@ export function writeSwitchJournal(repository: Repository, journal: SwitchJourna
 export function finishSwitch(
   repository: Repository,
   lock: IndexLock,
-  { from, to, message, notes, release, unignored = [] }: SwitchJournal,
+  { from, to, message, notes, release }: SwitchJournal,
   known: readonly IndexEntry[],
 ): void {
   const { objects, refs } = repository;
   const head = expandTree(objects, parseCommit(objects.read(to.head).data, to.head).tree);
   const forced = to.files === head.cacheTree.oid ? [] : ignoredWork(repository, head.leaves, to);
   const entries = entriesOf(repository, known, [...head.leaves, ...forced]).sort(compareEntries);
-  noteUnignored(repository.gitDir, unignored);
   lock.commit({ entries, cacheTree: forced.length === 0 ? head.cacheTree : null }, { sync: true });
   clearMergeState(repository);
   writeRootRef(repository, "ORIG_HEAD", from.head);
