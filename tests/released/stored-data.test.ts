@@ -128,6 +128,21 @@ since("0.2.0")("refusal record: a rewrite that drops the other side is recognize
   assert.equal(JSON.parse(ticket).agentq.replaces.ticket, 1);
 });
 
+test("a refusal of 0.5.0 is read once, and does not hold up other work", LIMIT, () => {
+  const { dir, json } = unpack("0.5.0/refusal");
+  const [clone, refusals] = [join(dir, "clone"), join(dir, "state/refusals")];
+  const records = (): string[] =>
+    readdirSync(refusals, { recursive: true }).filter((name) => name.endsWith(".json"));
+  assert.equal(records().length, 1);
+  git(clone, "fetch", "-q", "../origin.git", "main");
+  git(clone, "checkout", "-qf", "--detach", "FETCH_HEAD");
+  commit(clone, "Other work", { "other.txt": "other\n" });
+
+  assert.equal(json(["submit"], { cwd: "clone" }).outcome, "landed");
+  json(["wait"], { cwd: "clone" });
+  assert.deepEqual(records(), []);
+});
+
 since("0.2.0")("lane entry: another machine lands on its verdict", (version) => {
   const { dir, json } = unpack(`${version}/verdict`);
   rmSync(join(dir, "state"), { recursive: true });

@@ -43,7 +43,7 @@ export interface Work {
   readonly rewritten: ReadonlySet<Oid>;
 }
 
-/** Earlier versions did not record that a refused task was given up. So one counts only once a candidate has its work. */
+/** Earlier versions did not record that a refused task was given up. So one counts only if the candidate has its work. */
 export async function notesToAdopt(
   clone: Repository,
   notes: readonly OldNote[],
