@@ -9,7 +9,7 @@ const withOld = (script: string): string =>
   script.replaceAll("agentq ", `${releasedBinary("0.16.0")} `);
 
 scenario(
-  "tasks without a number, a draft and a half-finished repair go on after an upgrade",
+  "tasks without `shared`, a draft and a half-finished repair go on after an upgrade",
   () =>
     withWorld(async ({ ada, ben, titles }) => {
       // With these settings, 0.16 stores tasks without `shared`, as the oldest releases did.

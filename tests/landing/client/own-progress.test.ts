@@ -16,7 +16,7 @@ const SLEEP = { do: "sleep", turn: { why: "running" }, lacksSlot: true };
 
 function viewOf({ facts = [], probes = [], states = {}, now = 10_000, holder = "task 9 of shop" }) {
   const places = [0, 1, 2, 3, 4].map((ticket) => ({
-    ticket: { message: { ticket, agentq: { shared: true } } },
+    ticket: { message: { ticket, agentq: { task: `t${ticket}` } } },
     ...{ state: "waiting", findings: [], ...states[ticket] },
   }));
   const work = {

@@ -19,7 +19,6 @@ import {
   withNewSnapshot,
 } from "../call/session.ts";
 import { assertNotRewound } from "../submission/admit/rewound.ts";
-import { mayBeShared } from "../submission/sharing/lookup.ts";
 import { requeueReady } from "../submission/sharing/ready.ts";
 import { withStepOfNew } from "../submission/conclude/step.ts";
 import { describeProcess } from "../../queue/chain/process-name.ts";
@@ -109,7 +108,7 @@ async function landAndRequeue(
     const left = lander.max === undefined ? {} : { max: lander.max - results.length };
     const end = await landQueue(session.queue, session.snapshot, { ...lander, ...left });
     const isOver = end.why !== "idle" || results.length >= (lander.max ?? Infinity);
-    if (isOver || !mayBeShared(session.snapshot)) return end;
+    if (isOver || session.snapshot.queue === null) return end;
     const now = await withNewSnapshot(context, session);
     if (await requeueReady(context, now, { runsChecks }) === 0) return end;
     session = await withNewSnapshot(context, session);

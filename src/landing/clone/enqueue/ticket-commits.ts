@@ -60,7 +60,7 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.repeats && { repeats: true }),
       ...(draft.rewinds && { rewinds: draft.rewinds }),
       ...(draft.includes?.length && { includes: [...draft.includes] }),
-      ...(draft.task && { task: draft.task }),
+      ...(draft.task && { task: draft.task, shared: true }),
       ...sharingOf(draft),
       ...(draft.after?.length && { after: [...draft.after] }),
       ...(draft.subject && { subject: draft.subject }),

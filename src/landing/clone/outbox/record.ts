@@ -88,7 +88,6 @@ const recordSchema = z.object({
   includes: z.optional(z.array(oid)),
   task: z.optional(z.string()),
   follows: z.optional(followsSchema),
-  shared: flag,
   unattended: flag,
   description: z.optional(z.string()),
   body: z.optional(z.string()),

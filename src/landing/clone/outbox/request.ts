@@ -22,7 +22,7 @@ type Source = Pick<
 /** What other clones need in order to report and finish the task. */
 type Sharing = Pick<
   Terms,
-  "follows" | "shared" | "unattended" | "description" | "reverts" | "suspect"
+  "follows" | "unattended" | "description" | "reverts" | "suspect"
 >;
 
 export interface SubmitRequest extends TicketFlags, Source, Sharing {
@@ -85,13 +85,12 @@ export function flagsOf(
 
 /** Fields that are not set are left out. */
 export const sharingOf = (
-  { follows, shared, unattended, description, reverts, suspect }: Sharing,
+  { follows, unattended, description, reverts, suspect }: Sharing,
 ): Sharing => ({
   ...(description && { description }),
   ...(reverts !== undefined && { reverts }),
   ...(suspect && { suspect }),
   ...(follows && { follows }),
-  ...(shared && { shared }),
   ...(unattended && { unattended }),
 });
 
@@ -139,7 +138,7 @@ export function termsOf(request: SubmitRequest) {
 
 /** The fields that say what the clone knows about the candidate's history. Those that are not set are left out. */
 export function historyOf(
-  { base, repeats, rewinds, replaces, includes, task, after, follows, shared }: SubmitRequest,
+  { base, repeats, rewinds, replaces, includes, task, after, follows }: SubmitRequest,
 ): Partial<SubmitRequest> {
   return {
     ...(base && { base }),
@@ -148,7 +147,7 @@ export function historyOf(
     ...(replaces && { replaces }),
     ...(includes && { includes }),
     ...(task && { task }),
-    ...sharingOf({ follows, shared }),
+    ...(follows && { follows }),
     ...(after && { after }),
   };
 }

@@ -57,8 +57,8 @@ export async function versionOf(
   const parent = link &&
     findTasks(store.list(), link.ticket).find((one) => isInQueue(one, taskQueueOf(queue)));
   const subject = request.subject ?? subjectsOf(clone, [request.candidate])[0]!;
-  // The subject of a shared task's ticket is the title that its clone chose.
-  const intended = request.shared ? [subject] : [];
+  // The subject of a task's ticket is the title that its clone chose.
+  const intended = request.task === undefined ? [] : [subject];
   return {
     title: message.agentq?.title ?? titleOf(clone, commits, subject, { intended }),
     flags: taskFlagsOf(request),

@@ -1,8 +1,8 @@
-/** What text calls the tasks of tickets. For a ticket that is not `shared`, text names the ticket. */
+/** What text calls the tasks of tickets. For a ticket without a task, text names the ticket. */
 import type { Ticket } from "./messages.ts";
 
 export const taskNumberOf = ({ ticket, agentq }: Ticket): number | undefined =>
-  agentq?.shared ? agentq.follows?.first ?? ticket : undefined;
+  agentq?.task === undefined ? undefined : agentq.follows?.first ?? ticket;
 
 /** Such as `task 4`. One without a number goes by its ticket, or by the name of a clone's record, such as `t3`. */
 export function taskOrTicketName(

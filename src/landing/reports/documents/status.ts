@@ -268,7 +268,7 @@ export async function statusOf(
       subject: message.agentq?.subject ?? null,
       author: message.agentq?.author ?? null,
       ...(message.agentq?.worktree && { worktree: message.agentq.worktree }),
-      ...(message.agentq?.shared && { number: taskNumberOf(message) }),
+      ...(message.agentq?.task && { number: taskNumberOf(message) }),
       // Nobody knows how many runs it will take to settle a failure.
       estimatedWaitMs: !message.agentq?.urgent && isBehindFailure(train, message.ticket)
         ? null

@@ -52,8 +52,8 @@ const CASES = {
     includes: ["c0"],
   }]]],
   "a refused set-up lands with the correction on top of it": ["0 landed, 1 landed", [
-    ["a", FAILED, { shared: true }],
-    ["b", "landed", { shared: true, ...ON_FIRST }],
+    ["a", FAILED],
+    ["b", "landed", ON_FIRST],
   ]],
   "a ticket without a task is open only for approval": ["0 refused, 1 approval", [[
     undefined,

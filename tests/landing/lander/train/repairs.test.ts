@@ -52,10 +52,10 @@ test("the notice of a failed rename names the new caller, and no task that only 
 });
 
 test("an original gives way only to a repair of its own task that can land", async () => {
-  const [own, behind] = [1, 2].map((ticket) => ({ ticket, agentq: { shared: true } }));
+  const [own, behind] = [1, 2].map((ticket) => ({ ticket, agentq: { task: `t${ticket}` } }));
   const after = [0, 2].map((ticket) => ({ ticket, original: 1, supersedes: 1 }));
-  const repair = { ticket: 3, agentq: { shared: true, after, follows: { first: 1 } } };
-  const stranger = { ticket: 3, agentq: { shared: true, after } };
+  const repair = { ticket: 3, agentq: { task: "t1", after, follows: { first: 1 } } };
+  const stranger = { ticket: 3, agentq: { task: "t3", after } };
   for (
     const [why, waiting, ahead, expected] of [
       ["all can land", [behind, repair], [0], true],

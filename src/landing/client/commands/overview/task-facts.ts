@@ -12,7 +12,6 @@ import { readControl } from "../../../queue/lease/control.ts";
 import { runsInProgress } from "../../../reports/activity.ts";
 import { type ShowDocument } from "../../../reports/schemas.ts";
 import { localRuns } from "../../../reports/surroundings.ts";
-import { mayBeShared } from "../../submission/sharing/lookup.ts";
 import { union } from "../../../clone/tasks/inherit.ts";
 import { parentLink } from "../../../clone/tasks/ledger/derive.ts";
 import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
@@ -42,7 +41,7 @@ export async function taskFactsOf(
 
   const hasStopped = state === "refused" || state === "cancelled";
   // A ticket without a task has one only if somebody has taken it over.
-  const mayGoOn = hasStopped && ticket < numberOf(snapshot.queue) && mayBeShared(snapshot);
+  const mayGoOn = hasStopped && ticket < numberOf(snapshot.queue);
   const [task] = terms?.task !== undefined || mayGoOn
     ? await tasksOfResults(context, session, [message])
     : [];
@@ -50,7 +49,7 @@ export async function taskFactsOf(
   const deciding = hasStopped && task ? task.ticket : ticket;
   if (task && deciding !== ticket) {
     const own = task.includedIn === null ? deciding : task.tickets.at(-1)!.ticket;
-    if (own !== ticket && (await termsOf(own))?.shared) facts.continuesAs = own;
+    if (own !== ticket && (await termsOf(own))?.task !== undefined) facts.continuesAs = own;
     facts.latest = await latestOf(context, session, task);
   }
 

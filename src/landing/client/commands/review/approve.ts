@@ -25,7 +25,7 @@ import {
 import { type Draft, requestOf } from "../../../clone/outbox/request.ts";
 import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import { followTicket } from "../../submission/run.ts";
-import { currentTicket, mayBeShared } from "../../submission/sharing/lookup.ts";
+import { currentTicket } from "../../submission/sharing/lookup.ts";
 import { requeueReady } from "../../submission/sharing/ready.ts";
 import type { Pipeline } from "../../submission/types.ts";
 import { pushTicket } from "../../../clone/enqueue/push.ts";
@@ -101,7 +101,7 @@ async function approve(
   const now = await withNewSnapshot(context, session);
   const queued = { session: now, ticket, outbox: null, records: [] };
   const document = await followTicket(pipeline, queued, landerOptionsOf(context, options, session));
-  const mayUnblock = document.outcome === "landed" && mayBeShared(now.snapshot);
+  const mayUnblock = document.outcome === "landed";
   if (mayUnblock && await requeueReady(context, await withNewSnapshot(context, session)) > 0) {
     context.progress.line(`To land what is queued now, run ${spell("wait", { all: true })}`);
   }

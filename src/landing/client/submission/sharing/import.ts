@@ -17,7 +17,7 @@ import { refreshTasks } from "../../../clone/tasks/refresh.ts";
 import { inMemory } from "../../../clone/tasks/store.ts";
 import type { Task } from "../../../clone/tasks/task.ts";
 import { deepenToForks } from "../../../queue/objects/deepen.ts";
-import { ledgerFrom, mayBeShared } from "./lookup.ts";
+import { ledgerFrom } from "./lookup.ts";
 
 /** The unfinished tasks, and the task of a ticket. @throws `ticket-unknown` */
 export async function findInLedger(
@@ -89,7 +89,7 @@ export async function importCancelled(
   for (const { ticket, candidate } of decisions.filter(isClosing)) {
     if (!commits.includes(candidate) || ticket > numberOf(session.snapshot.queue)) continue;
     const { ledger, task } = await findInLedger(context, session, ticket);
-    if ((task.state === "closed" || task.last.needsChanges) && task.row.shared) {
+    if ((task.state === "closed" || task.last.needsChanges) && task.row.task !== undefined) {
       await importStack(context, session, ledger, task);
     }
   }
@@ -101,12 +101,12 @@ export async function importReplaced(
   session: LandingSession,
   ticket: number,
 ): Promise<void> {
-  if (!mayBeShared(session.snapshot)) return;
+  if (session.snapshot.queue === null) return;
   const { ledger, task } = await findInLedger(context, session, ticket);
   // `cancel` records a decision. A cancellation without one is that of `--replace`, which admits its request twice.
   const isReplaced = task.state === "closed" && task.last.closed === undefined;
   const needsNoRepair = isReplaced || task.state === "waiting" || task.state === "landed";
-  if (task.row.shared && !(needsNoRepair && task.last.ticket === ticket)) {
+  if (task.row.task !== undefined && !(needsNoRepair && task.last.ticket === ticket)) {
     await importStack(context, session, ledger, task);
   }
 }

@@ -5,7 +5,7 @@ import { assertNumberStands } from "../../call/lost-number.ts";
 import { stateOrNull, ticketEntry } from "../../call/session.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
 import { findResult } from "../../../queue/chain/early.ts";
-import type { Queue, Snapshot } from "../../../queue/chain/snapshot.ts";
+import type { Queue } from "../../../queue/chain/snapshot.ts";
 import { readControl } from "../../../queue/lease/control.ts";
 import { originalOf } from "../../../clone/tasks/alternatives.ts";
 import type { Ledger, SharedTask } from "../../../clone/tasks/ledger/derive.ts";
@@ -59,7 +59,7 @@ export async function taskOfTicket(
 }
 
 /**
- * The ticket that says what has become of a ticket's task. One that an old release queued without `shared` stands for itself.
+ * The ticket that says what has become of a ticket's task. One without a task stands for itself.
  * @param followsCarrier for a number that the caller has named: another task's ticket counts if it carries the commits
  * @throws `ticket-unknown` if that number is from before the queue was wiped
  */
@@ -77,15 +77,9 @@ export async function currentTicket(
   const hasStopped = result
     ? !result.message.landed
     : (await readControl(queue, snapshot.lock, signal)).cancelled.includes(ticket);
-  const task = hasStopped && mayBeShared(snapshot) && await taskOfTicket(context, view, ticket);
-  if (!task || !task.row.shared) return ticket;
+  const task = hasStopped && await taskOfTicket(context, view, ticket);
+  if (!task || task.row.task === undefined) return ticket;
   return followsCarrier ? task.carrier ?? task.last.ticket : task.last.ticket;
-}
-
-/** False if an old release queued the newest ticket as a task without `shared`. That spares such a queue the ledger. */
-export function mayBeShared({ queue: newest }: Snapshot): boolean {
-  const { task, shared = false } = newest?.message.agentq ?? {};
-  return newest !== null && (shared || task === undefined);
 }
 
 /** The flags of a command that names one of this queue's tasks by its number. */

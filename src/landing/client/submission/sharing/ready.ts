@@ -18,7 +18,7 @@ import {
 import { titleOfShared } from "../../../clone/tasks/ledger/open.ts";
 import { quoteTitle } from "../../../clone/tasks/naming.ts";
 import { cancelIfClosed } from "../deliver/cancel.ts";
-import { ledgerFrom, mayBeShared } from "./lookup.ts";
+import { ledgerFrom } from "./lookup.ts";
 
 const REQUEUE = "requeue-";
 const SECOND_OPINION = `${REQUEUE}doubt-`;
@@ -36,7 +36,7 @@ export async function requeueReady(
   session: LandingSession,
   { runsChecks, onlyDoubted }: RequeueOptions = {},
 ): Promise<number> {
-  if (!mayBeShared(session.snapshot)) return 0;
+  if (session.snapshot.queue === null) return 0;
   const { progress, signal } = context;
   let queued = 0;
   function warn(error: unknown): null {
@@ -51,7 +51,7 @@ export async function requeueReady(
       .catch(warn);
   for (const task of ledger?.tasks ?? []) {
     const isReady = task.needs === "branch" ? isDoubted : task.needs === "requeue" && !onlyDoubted;
-    if (!isReady || !task.row.shared || liveClaim(task, Date.now())) continue;
+    if (!isReady || task.row.task === undefined || liveClaim(task, Date.now())) continue;
     const ticket = await queueUnchanged(context, session, ledger!, task).catch(warn);
     if (ticket === null) continue;
     const why = task.needs === "branch" ? ", because only one machine has blamed the branch" : "";

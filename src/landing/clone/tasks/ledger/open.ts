@@ -32,7 +32,8 @@ export function reservedUntil(task: SharedTask, now: number): number | null {
   const { needs, row, result, claim } = task;
   if (needs === undefined) return null;
   const refusedAt = task.closing?.at ?? result?.endedAt;
-  const isAuthors = needs === "repair" && row.shared && !row.unattended && refusedAt !== undefined;
+  const isAuthors = needs === "repair" && row.task !== undefined && !row.unattended &&
+    refusedAt !== undefined;
   let until = isAuthors ? plausibleEnd(refusedAt + AUTHORS_TURN_MS, AUTHORS_TURN_MS, now) : 0;
   if (claim?.holder && claim.ticket === newestTicket(task)) {
     const isForAgents = needs === "repair" || needs === "requeue";
