@@ -4,19 +4,32 @@ import * as z from "zod/mini";
 import type { Project } from "../project.ts";
 import { inFolder } from "./ecosystem.ts";
 
+type Recipes = ReadonlyMap<string, string>;
+
 export const RECIPE_FILES: ReadonlyMap<string, readonly string[]> = new Map([
   ["make", ["GNUmakefile", "makefile", "Makefile"]],
   ["just", ["justfile", "Justfile", ".justfile"]],
   ["task", ["Taskfile.yml", "Taskfile.yaml"]],
 ]);
 
+/** Every prerequisite asks for its file again. */
+let lastParsed: { program: string; text: string; recipes: Recipes } | undefined;
+
 /** The script of each task, the default one first. A prerequisite appears as a call of `program`. */
-export function recipesOf({ has, read }: Project, program: string): Map<string, string> {
+export function recipesOf({ has, read }: Project, program: string): Recipes {
   const file = RECIPE_FILES.get(program)?.find(has);
   if (file === undefined) return new Map();
   if (program === "task") return taskfileRecipes(read(file));
   const included = [...read(file).matchAll(/^-?include +(\S+)/gm)].map(([, path]) => read(path!));
-  const joined = [read(file), ...included].join("\n").replace(/\\\n/g, " ");
+  const text = [read(file), ...included].join("\n");
+  if (lastParsed?.text !== text || lastParsed.program !== program) {
+    lastParsed = { program, text, recipes: parseRecipes(text, program) };
+  }
+  return lastParsed.recipes;
+}
+
+function parseRecipes(source: string, program: string): Recipes {
+  const joined = source.replace(/\\\n/g, " ");
   // An expression of just stands for unknown words, as a variable of the shell does.
   const text = withValues(program === "just" ? joined.replace(/\{\{.*?\}\}/g, "$value") : joined);
   const header = program === "make"
