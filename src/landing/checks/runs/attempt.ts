@@ -75,11 +75,13 @@ export function attemptsOf({ path: checkout, gitDir, state }: Job): Attempts {
       current = { folder, hasFolder, checkout, owner, spared, startedAt, hasEnded: false };
       save(current);
     },
-    enter({ isSetup, setup, sandbox }) {
+    enter({ isSetup, setup, sandbox, together, id }) {
       if (isSetup) return { prelude: setup?.installs ? "" : SET_FLAG, env: {} };
       if (current === undefined) return { prelude: "", env: {} };
-      const { folder, hasFolder } = current;
-      const isPrivate = hasFolder && !mayLeaveFiles(setup);
+      const { folder, hasFolder } = together ? makeFolder(`${checkout}:${id}`) : current;
+      // `end` takes this record for an earlier attempt's, and clears it too.
+      if (together) save({ ...current, folder });
+      const isPrivate = hasFolder && (together !== undefined || !mayLeaveFiles(setup));
       return {
         prelude: isPrivate && sandbox.length > 0 ? sandboxPrelude(folder) : "",
         env: { AGENTQ_ATTEMPT: folder, ...(isPrivate && { TMPDIR: folder }) },

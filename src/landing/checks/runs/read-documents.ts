@@ -21,7 +21,10 @@ export const DOCUMENT_ENDINGS: readonly string[] = [".md", ".mdx", ".rst", ".ado
 
 export interface ReadWatch {
   readonly reads: readonly Reads[];
-  during<T>(check: Check, run: () => Promise<T>): Promise<T>;
+  /** Call it before each check, or before those that run together. Each of those is then credited with its neighbours' reads too. */
+  begin(): void;
+  /** Call it after each check. */
+  record(check: Check): void;
   /** Restores the modification times, so that the builds of later runs are not misled. */
   unmark(): void;
 }
@@ -79,10 +82,8 @@ export function watchReads(job: Job, hide: Redact): ReadWatch {
     [head, `${job.path}/.git`].every(recordsReads);
   return {
     reads,
-    during(check, run) {
-      isWatching &&= quietly(prepare);
-      return run().finally(() => isWatching &&= quietly(() => record(check)));
-    },
+    begin: () => void (isWatching &&= quietly(prepare)),
+    record: (check) => void (isWatching &&= quietly(() => record(check))),
     unmark() {
       for (const [path, { originalMs }] of marks) {
         quietly(() => fs.lutimesSync(fsPath(job.path, path), new Date(), originalMs / 1000));
