@@ -66,16 +66,16 @@ export async function enqueueList(
     // The new text replaces the old one, unless that would lose work.
     const isUntouched = messages.get(id)?.state === "pending" && !task && !begun.has(id);
     if (since && isUntouched) continue;
-    if (messages.has(id)) skipped.set(id, `it is in the queue${since}`);
-    else if (task && (hasLanded(task) || !known)) skipped.set(id, whySkipped(task));
-    else if (known) skipped.set(id, `it is a dead letter${since}`);
+    if (messages.has(id)) skipped.set(id, `in the queue already${since}`);
+    else if (task && (hasLanded(task) || !known)) skipped.set(id, `skipped, because ${whySkipped(task)}`);
+    else if (known) skipped.set(id, `skipped, because it is a dead letter${since}`);
   }
   const added = list.filter(({ id }) => !skipped.has(id))
     .map(({ id, text }) => ({ id, data: new TextEncoder().encode(text + FROM_LIST) }));
   if (added.length > 0) await backend.enqueue(queue!, added);
   for (const [id, { title }] of listed) {
     const done = messages.has(id) ? "updated" : "added";
-    const text = skipped.has(id) ? `skipped, because ${skipped.get(id)}` : done;
+    const text = skipped.get(id) ?? done;
     onProgress?.({ kind: "list", id, text: `${text}: ${title}` });
   }
   return listed;

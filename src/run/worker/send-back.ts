@@ -9,7 +9,7 @@ import { logPathOf } from "../agent/logs.ts";
 import { taskOrNull, withLanding } from "../job/landing.ts";
 import { retryFollowers } from "../job/parents.ts";
 import { hasLanded } from "../rules/task.ts";
-import { recordsOfQueues } from "./records.ts";
+import { amend, recordsOfQueues } from "./records.ts";
 
 /**
  * Enqueues the job again, with a note. Returns false if this machine knows no such job that has landed.
@@ -43,6 +43,8 @@ export async function sendBack(
   const why = `This job landed as commit ${task.landed}, and was then reverted. Do it again.`;
   const data = withNote(id, new TextEncoder().encode(text), [why, note].filter(Boolean).join("\n"));
   await backend.enqueue(queue, [{ id, data }]);
+  // The new job takes its place in every listing.
+  amend(record, "remove");
   await retryFollowers({ backend, queues: [queue] }, id);
   return true;
 }

@@ -82,7 +82,8 @@ interface HeldOutput {
 
 function holdOutput(): HeldOutput {
   const held: Parameters<OnOutput>[] = [];
-  const { promise: lifted, resolve: lift } = Promise.withResolvers<void>();
+  let lift = (): void => {};
+  const lifted = new Promise<void>((resolve) => lift = resolve);
   let bytes = 0;
   let sink: OnOutput = (chunk, from) => {
     held.push([chunk, from]);
