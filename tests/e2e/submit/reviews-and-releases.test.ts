@@ -21,13 +21,20 @@ test("no first hint lands a branch that was checked out for a review", () =>
 
 test("a fix on the clone's own release branch needs its branch, and a pushed feature does not", () =>
   withWorld(async ({ ada, files }) => {
-    const cut = (name: string): string =>
-      `git switch -c ${name} main; save Start ${name}; git push -u origin ${name}`;
-    await ada(`${cut("release-1")}; save Fix fix`);
-    assert.deepEqual((await ada.json("submit")).error.details.branches, ["release-1", "main"]);
-    await ada(`${cut("PROD-482")}; git tag v1.0`);
-    await ada("save Two two; agentq submit --merge");
-    assert.deepEqual(files(), ["PROD-482", "two"]);
+    const branchesAfter = async (script) => {
+      await ada(`${script}; save Fix fix`);
+      return (await ada.json("submit")).error.details.branches;
+    };
+    const cut = (name) => `git switch -c ${name} main; save Pin pin; git push -u origin ${name}`;
+    await ada("git tag v0.9");
+    assert.deepEqual(await branchesAfter(cut("release-1")), ["release-1", "main"]);
+    assert.deepEqual(await branchesAfter(`${cut("bionic")}; git tag -am x v1.0`), [
+      "bionic",
+      "main",
+    ]);
+    await ada("git switch -c search main; save One one; git push -u origin search");
+    await ada("save Two two; agentq submit");
+    assert.deepEqual(files(), ["one", "two"]);
   }));
 
 test("a session's branch, which a service has made, gets no question", () =>

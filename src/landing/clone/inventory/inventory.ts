@@ -148,7 +148,7 @@ export interface Upstream {
   readonly beganHere: boolean;
   /** The clone got it by a fetch, with commits that the default branch lacks. */
   readonly hasOthersWork: boolean;
-  /** It has the name of a release branch. */
+  /** It has the name of a release branch, or a version's tag on a commit of its own. */
   readonly looksLikeRelease: boolean;
   /** A commit that was made on HEAD's branch has been submitted to the default one. */
   readonly isSettled: boolean;
