@@ -1,6 +1,6 @@
 /** Recognizes credentials, installed dependencies and the files of agent programs. Paths are byte strings. */
 
-const ENV_FILE = /(?:^|\/)\.env(?:\.[^/]+)?$/;
+const ENV_FILE = /(?:^|\/)\.env(?:\.[^/]+|~)?$/;
 const ENV_TEMPLATE =
   /(?:^|[./_-])(?:example|sample|template|tmpl|tpl|dist|defaults?|schema)(?:\.[^/]+)?$/;
 const LOCAL_ENV_FILE = /(?:^|\/)\.env(?:(?:\.[^/]+)?\.local)?$/;

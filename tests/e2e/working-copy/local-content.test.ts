@@ -34,10 +34,11 @@ test("new content at a removed path stops a commit, and both answers work", () =
     assert.equal(git(origin, "ls-tree", "main", "local"), "");
   }));
 
-test("a new file in the place of a moved one lands", () =>
+test("a new file in the place of a moved one lands once it is added", () =>
   withWorld(async ({ ada, origin }) => {
     await ada("save Start old; git push; git mv old new; echo shim > old");
-    await ada("agentq submit -m Move");
+    const stopped = await ada("agentq submit -m Move", 2);
+    await ada(`${/git add .*/.exec(stopped)![0]}; agentq submit -m Move`);
     assert.equal(git(origin, "show", "main:old", "main:new"), "shim\nStart");
   }));
 
@@ -109,7 +110,13 @@ test("an untracked leftover stops a submit once, and a staged or committed one l
     assert.deepEqual(files(), ["a.out", "one", "tool", "two.orig"]);
     await ada("git rm -q tool; agentq submit -m Tidy; agentq revert 2");
     assert.ok(files().includes("tool"));
-    await ada("cp main.c main.c.bak; agentq submit -m Again", 2);
+    const backups = "for n in 1 2 3 4 5; do cp main.c $n.bak; done";
+    assert.match(await ada(`${backups}; agentq submit -m Again`, 2), /5\.bak/);
+  }));
+
+test("the guard refuses an editor's copy of an environment file", () =>
+  withWorld(async ({ ada }) => {
+    assert.match(await ada("save Copy .env~; agentq submit", 1), /environment file/);
   }));
 
 test("a checkout with CRLF stops a commit, but a file that was converted by hand lands", () =>

@@ -4,7 +4,7 @@ import type { changedLeaves } from "../../../git/index/write-tree.ts";
 import { MODE } from "../../../git/objects/tree.ts";
 
 export interface Contradictions {
-  /** The files whose removal is staged, although they exist, are not ignored and were not moved. */
+  /** The files whose removal is staged, although they exist and are not ignored. */
   readonly removals: readonly string[];
   /** The files that are executable in the index, but neither in HEAD nor in the work tree. */
   readonly executables: readonly string[];
@@ -20,18 +20,14 @@ export function findContradictions(
 ): Contradictions {
   const changes = new Map(staged.map((change) => [change.path, change]));
   const oldModes = new Map(staged.map(({ before }) => [before?.oid, before?.mode]));
-  const stagedBlobs = new Set(
-    staged.flatMap(({ before, after }) => after && after.oid !== before?.oid ? after.oid : []),
-  );
   const removals: string[] = [];
   const executables: string[] = [];
   for (const { path, mode } of work) {
     const change = changes.get(path);
     if (change === undefined) continue;
     const { before, after } = change;
-    if (after === null) {
-      if (!stagedBlobs.has(before!.oid)) removals.push(path);
-    } else if (after.mode === MODE.executable && mode === MODE.file) {
+    if (after === null) removals.push(path);
+    else if (after.mode === MODE.executable && mode === MODE.file) {
       // A moved file brings its mode along.
       const oldMode = before?.mode ?? oldModes.get(after.oid);
       if (oldMode !== MODE.executable) executables.push(path);

@@ -92,7 +92,9 @@ function questionsOn(
     ],
   }, {
     paths: leftovers,
-    problem: `A backup or a compiled program would be published: ${listPaths(leftovers)}.`,
+    problem: `A backup or a compiled program would be published: ${
+      listPaths(leftovers, { limit: Infinity })
+    }.`,
     answers: [
       "If such a file is left over, delete it, or list it in .gitignore.",
       "If it is part of your change, keep it. This is asked only once.",
