@@ -75,6 +75,15 @@ scenario("after a warm-up, worktrees get copies that share nothing", async () =>
   assert.deepEqual([installs(), changes(ada)], [1, ""]);
 });
 
+scenario("a local file is not copied to where a commit would take it", async () => {
+  const { main, worktree } = project({ settings: { localFiles: ["local.yml"] } });
+  write(main.dir, "local.yml", "password: 1");
+  fs.appendFileSync(join(main.dir, ".gitignore"), "\nlocal.yml\n");
+  const ada = worktree();
+  assert.match((await run(ada, ["warm", "--here"])).stderr, /local.yml was not copied/);
+  assert.ok(!fs.existsSync(join(ada.dir, "local.yml")));
+});
+
 scenario("it replaces only what it has installed, and nobody has changed", async () => {
   const { main, shared, worktree } = project();
   write(main.dir, PACKAGE, "mine");

@@ -57,7 +57,7 @@ export function untrackedIn(clone: Repository, cache: readonly string[]): string
 }
 
 /** Those of the paths that git does not ignore. */
-export function exposedAmong(clone: Repository, paths: readonly string[]): string[] {
+function exposedAmong(clone: Repository, paths: readonly string[]): string[] {
   if (paths.length === 0) return [];
   const files = openWorkTree(clone.workTree!);
   const isIgnored = ignoredPaths(clone, files.root);

@@ -2,13 +2,9 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { AgentqError, attempt } from "../../../../errors.ts";
-import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import { originUrl } from "../../../../git/transport/origin.ts";
-import { noteUnignored } from "../../../../git/worktree/unignored.ts";
-import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
-import { byteString } from "../../../../platform/fs/path-bytes.ts";
-import { quietly } from "../../../../platform/quietly.ts";
+import { ignoredPaths } from "../../../checks/checkouts/ignored-paths.ts";
 import { copyLocalFiles, findLocalFiles } from "../../../checks/checkouts/local-files.ts";
 import { holds } from "../../../clone/tasks/holdings.ts";
 import { branchConfigAt } from "../../../settings/branch-config.ts";
@@ -16,7 +12,6 @@ import type { WarmDocument } from "../../../setup/init/schemas.ts";
 import { branchCopy } from "../../call/branch-copy.ts";
 import type { Call } from "../../call/options.ts";
 import { warnOnceInto } from "../../call/session.ts";
-import { exposedAmong } from "./by-products.ts";
 import { installHere, type StepReport } from "./install-here.ts";
 import { hasPackages, placeIn, stepsOf } from "./steps.ts";
 import { readRecord } from "./record.ts";
@@ -73,15 +68,15 @@ function provideLocalFiles(
   const top = clone.workTree!;
   const isThere = (path: string): boolean =>
     attempt(() => fs.lstatSync(join(top, path))) !== undefined;
-  const missing = paths.filter((path) => !isThere(path));
+  const isIgnored = ignoredPaths(clone, top);
+  const absent = paths.filter((path) => !isThere(path));
+  for (const path of absent.filter((one) => !isIgnored(one))) {
+    warn(`${path} was not copied, because no ignore rule covers it in this worktree`);
+  }
+  const missing = absent.filter((path) => isIgnored(path));
   const { files } = findLocalFiles(clone, missing);
   copyLocalFiles(top, files);
   const copied = files.map(({ path }) => path).filter(isThere);
-  const exposed = exposedAmong(clone, copied.map(byteString));
-  if (exposed.length > 0) {
-    quietly(() => noteUnignored(clone.gitDir, exposed, openWorkTree(top)));
-    warn(`no .gitignore covers ${listPaths(exposed)} in this worktree. Do not commit it`);
-  }
   for (const path of missing.filter((one) => !copied.includes(one))) {
     warn(
       `"localFiles" names ${path}, but the clone's main worktree has no such ignored file of at most 1 MiB`,
