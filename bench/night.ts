@@ -32,7 +32,8 @@ async function measure(jobs: number, home: string): Promise<Record<string, unkno
   fs.writeFileSync(join(cwd, "TODO.md"), list.join(""));
   shell(`git init -q -b main && git add -A && git commit -qm Start &&
     git clone -q --bare . ../origin.git && git remote add origin ../origin.git`);
-  const from = `"$AQ" run night --backend ${store} --from TODO.md --max-runs 1 -- sh -c 'echo Why? >.agentq-blocked'`;
+  const from =
+    `"$AQ" run night --backend ${store} --from TODO.md --max-runs 1 -- sh -c 'echo Why? >.agentq-blocked'`;
   const cli = {
     from: shell(from),
     again: shell(from),

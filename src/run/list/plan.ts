@@ -55,20 +55,21 @@ export async function enqueueList(
   for (const { id, text } of list) {
     const title = titleOfText(id, new TextEncoder().encode(text)) ?? "";
     const [known, task] = [messages.get(id) ?? letters.get(id), tasks.get(id)];
-    const other = known?.data ? titleOfText(id, known.data) : title;
+    const stored = known?.data && new TextDecoder().decode(known.data).split(FROM_LIST, 1)[0];
+    const other = known?.data && stored !== text ? titleOfText(id, known.data) : title;
     if (other !== title) throw takenId(id, title, other ?? "", `in the queue ${queue}`);
     if (task && !await isTaskOfTitle(landing, task, title)) {
       throw takenId(id, title, task.title, `(task ${task.number})`);
     }
     listed.set(id, { title, task });
-    const stored = known?.data && new TextDecoder().decode(known.data).split(FROM_LIST, 1)[0];
     const since = stored && stored !== text ? ", with an earlier text" : "";
     // The new text replaces the old one, unless that would lose work.
     const isUntouched = messages.get(id)?.state === "pending" && !task && !begun.has(id);
     if (since && isUntouched) continue;
     if (messages.has(id)) skipped.set(id, `in the queue already${since}`);
-    else if (task && (hasLanded(task) || !known)) skipped.set(id, `skipped, because ${whySkipped(task)}`);
-    else if (known) skipped.set(id, `skipped, because it is a dead letter${since}`);
+    else if (task && (hasLanded(task) || !known)) {
+      skipped.set(id, `skipped, because ${whySkipped(task)}`);
+    } else if (known) skipped.set(id, `skipped, because it is a dead letter${since}`);
   }
   const added = list.filter(({ id }) => !skipped.has(id))
     .map(({ id, text }) => ({ id, data: new TextEncoder().encode(text + FROM_LIST) }));

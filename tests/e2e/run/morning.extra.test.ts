@@ -90,10 +90,8 @@ scenario("a job is undone and sent back with a note, twice, by its id", async ()
     assert.equal(world.show("work"), word);
   }
   assert.equal(world.show("next"), "three");
-  assert.doesNotMatch(
-    (await run(world.ada, ["run", "night", "a", "--status"])).stdout,
-    /Send it back/,
-  );
+  const { stdout } = await run(world.ada, ["run", "night", "--status", "--json"]);
+  assert.deepEqual(JSON.parse(stdout).jobs.map(({ state }) => state), ["landed", "landed"]);
 });
 
 scenario("a secret in a file or in its name is not kept for the review", async () => {
