@@ -32,7 +32,7 @@ scenario("the README shows the demo's whole output", async () => {
   await replay(steps, tempDir(), { standIns: [[directory, shown]] });
 });
 
-/** Runs the README's block that begins with this command in a clone with an edit, and returns the origin. */
+/** Runs the README's line that begins with this command in a clone with an edit, and returns the origin. */
 async function playReadme(first) {
   const dir = tempDir();
   const origin = join(dir, "origin.git");
@@ -44,11 +44,11 @@ async function playReadme(first) {
   git(dir, "clone", "-q", "--bare", "seed", origin);
   git(dir, "clone", "-q", origin, "app");
   write(join(dir, "app"), "greeting.txt", "Hello, Ada\n");
-  const [, block] = new RegExp(`^\`\`\`sh\n(${first}[^]*?)\n\`\`\`$`, "m").exec(read("README.md"));
-  const steps = block.split("\n").flatMap((command) => [
+  const [command] = new RegExp(`^${first}.*`, "m").exec(read("README.md"));
+  const steps = [
     { directory: "", command, expected: ["..."] },
     { directory: "", command: "echo $?", expected: ["0"] },
-  ]);
+  ];
   const env = { GIT_AUTHOR_NAME: "Ada", GIT_AUTHOR_EMAIL: "ada@example.com" };
   await replay(steps, join(dir, "app"), { env });
   return origin;
@@ -82,7 +82,7 @@ test("a transcript may differ only in ids, times and omitted lines", () => {
 
 // Running them here would start this test again.
 test("the README's set-up commands are the ones that CI runs", () => {
-  const [, block] = /^```sh\n([^]*?)\n```$/m.exec(read("README.md"));
+  const [, block] = /^```sh\n(\.\/[^]*?)\n```$/m.exec(read("README.md"));
   const [demo, suite] = block.split("\n").map((line) => line.replace(/ +#.*/, ""));
   assert.equal(demo, "./compile.sh && ./dist/agentq demo");
   assert.ok(statSync(join(ROOT, "compile.sh")).mode & 0o100);
