@@ -31,6 +31,14 @@ const SPLIT = "Split the list into several files.";
 const MARKUP = /^(?:(?:#{1,6}|[-*+•>|]|\d+[.)]) |```|~~~|<!--|[[ ]*\{ ?"|[^\p{L}\p{N}]+$)/u;
 
 /**
+ * Reads the jobs of a Markdown checklist, of JSON or of plain lines, as `agentq run --from` does.
+ *
+ * @example
+ * ```ts
+ * import { readList } from "agentq";
+ *
+ * for (const { id, text } of readList("- [ ] Fix the parser\n", "TODO.md")) console.log(id, text);
+ * ```
  * @param name what messages call the list
  * @throws `list-invalid`
  */
