@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { existsSync, mkdirSync, readdirSync, statSync } from "node:fs";
+import { existsSync, mkdirSync, readdirSync, readFileSync, rmSync, statSync } from "node:fs";
 import { join } from "node:path";
 import { commit, git, makeRepo, tempDir, write } from "../../helpers/git.ts";
 import { runJson } from "../harness/agent.ts";
@@ -27,6 +27,30 @@ overBoth("clone makes the refs and the history that git clone makes", async (mak
     }
     assertSound(agent);
   }
+});
+
+overBoth("a clone stores its tags peeled, as git does", async (make) => {
+  const origin = make();
+  git(origin.dir, "tag", "-a", "-m", "first", "v1");
+  git(origin.dir, "tag", "-a", "-m", "nested", "v1-signed", "v1");
+  git(origin.dir, "tag", "light");
+  const agent = await cloned(origin, "ada");
+  const byGit = tempDir();
+  git(byGit, "clone", "-q", `file://${origin.dir}`, ".");
+  const packed = (dir: string): string => readFileSync(join(dir, ".git/packed-refs"), "utf8");
+  assert.equal(packed(agent.dir), packed(byGit));
+});
+
+scenario("a clone of a path reads no commit below the tips", async () => {
+  const source = makeRepo();
+  const [old] = [1, 2, 3].map((n) => commit(source, { "n.txt": `${n}\n` }));
+  // Any read of it would fail.
+  const path = `.git/objects/${old.slice(0, 2)}/${old.slice(2)}`;
+  rmSync(join(source, path));
+  write(source, path, "unreadable");
+  const agent = newAgent(makeOrigin());
+  const { shallow } = await runJson(agent, ["clone", source, "copy"], 0, { cwd: agent.home });
+  assert.equal(shallow, false);
 });
 
 overBoth("a shallow clone can commit, merge and submit", async (make) => {
