@@ -19,7 +19,12 @@ import { createDeliveryLimit } from "../call/delivery-limit.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { type Call, waitOptions } from "../call/options.ts";
 import { deliverOutbox } from "../submission/deliver/saved.ts";
-import { type LandingSession, outboxOrNull, placeOfQueue } from "../call/session.ts";
+import {
+  type LandingSession,
+  outboxOrNull,
+  placeOfQueue,
+  withNewSnapshot,
+} from "../call/session.ts";
 import { inQueueOfTicket } from "../call/queue-for.ts";
 import { followTicket } from "../submission/run.ts";
 import type { Pipeline, PipelineOptions } from "../submission/types.ts";
@@ -35,7 +40,8 @@ type Options =
   & z.output<typeof OPTIONS>
   & Pick<PipelineOptions, "stopsAt" | "offersReopen" | "ownTasks">
   & {
-    readonly openQueue?: () => Promise<LandingSession>;
+    /** A reading of the ticket's queue that the call has just made. */
+    readonly found?: LandingSession;
     /** A reading of the call's queue that has the ticket's landing, so that no other is needed. */
     readonly opened?: LandingSession | undefined;
   };
@@ -53,9 +59,10 @@ export async function run(
   const listed = await submissions?.list({ undelivered: true });
   const waitIn = (call: Call<ResultDocument>, session: LandingSession): Promise<ResultDocument> =>
     waitFor(call, session, options, ticket, { submissions, listed });
-  return options.openQueue
-    ? await waitIn(context, await options.openQueue())
-    : await inQueueOfTicket(context, ticket, { cached: true, opened: options.opened }, waitIn);
+  const { found, opened } = options;
+  if (!found) return await inQueueOfTicket(context, ticket, { cached: true, opened }, waitIn);
+  // Only a reading that is newer than the outbox's listing can show what has been delivered.
+  return await waitIn(context, listed?.length ? await withNewSnapshot(context, found) : found);
 }
 
 async function waitFor(
@@ -109,7 +116,7 @@ async function waitFor(
   const follow = (given: Pipeline): Promise<ResultDocument> =>
     followTicket(given, { ...queued, examinesTip }, landerOptionsOf(context, options, session));
   // A caller that sets no timeout, or waits for a job's key, may not be ready for a call that ends early.
-  const mayEndEarly = !options.offersReopen && !options.openQueue &&
+  const mayEndEarly = !options.offersReopen && !options.found &&
     options.waitTimeout !== DEFAULTS.waitTimeout;
   if (!mayEndEarly) return await follow(pipeline);
   const { withForewarning } = await import("./tasks/forewarn.ts");
