@@ -1,6 +1,8 @@
 /** `run` joins a job queue to the landing queue. README.md says where to begin. */
 import { spell, withCallerFlags } from "../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../errors.ts";
+import { assertSameFormat } from "../git/objects/object-format.ts";
+import { rememberingServers } from "../git/transport/http/known-servers.ts";
 import { queueFlagsOf } from "../landing/client/call/caller.ts";
 import { type Context, createContext, repositoryOpener } from "../landing/client/call/context.ts";
 import { identityLine } from "../landing/clone/working-copy/identity.ts";
@@ -49,11 +51,20 @@ export type { RunEvent, RunOptions } from "./worker/options.ts";
  * ```
  * @throws `usage`, `queue-not-found`, `command-not-started`, `identity-unknown`, and the errors of `clone`
  */
-export async function runJobs(
+export function runJobs(
   backend: QueueBackend,
   queue: string | readonly string[],
   agent: Agent,
   options: RunOptions = {},
+): Promise<RunDocument> {
+  return rememberingServers(() => runAll(backend, queue, agent, options));
+}
+
+async function runAll(
+  backend: QueueBackend,
+  queue: string | readonly string[],
+  agent: Agent,
+  options: RunOptions,
 ): Promise<RunDocument> {
   checkArgument("backend", backend);
   checkRun(agent, options);
@@ -96,14 +107,18 @@ async function prepare(
   const { signal } = context;
   const { adapter, how } = chooseAdapter(queues.queues[0]!, agent, options);
   const origin = await context.origin();
-  const { refs } = await origin.refs(["refs/heads/"], signal);
+  const format = await origin.objectFormat?.(signal) ?? undefined;
   const source = sourceOf(context);
+  if (source.caller && format) assertSameFormat(source.caller.objects.format, format, origin.url);
   identityLine(source.config, "author");
-  const cache = openCache(source, await origin.objectFormat?.(signal) ?? undefined);
+  const cache = openCache(source, format);
   const { branch, namespace, state } = options;
   const clientOptions = { branch, namespace, state };
-  if (branch !== undefined && refs.size > 0 && !refs.has(`refs/heads/${branch}`)) {
-    throw missingBranch(context, branch, await cache.branchOf({ namespace, state }, signal));
+  if (branch !== undefined) {
+    const { refs } = await origin.refs(["refs/heads/"], signal);
+    if (refs.size > 0 && !refs.has(`refs/heads/${branch}`)) {
+      throw missingBranch(context, branch, await cache.branchOf({ namespace, state }, signal));
+    }
   }
   const target = {
     url: source.url,

@@ -18,6 +18,7 @@ import { checkPushCapabilities } from "../protocol/receive-pack.ts";
 import { pushShown, type ShownWire } from "../protocol/shown.ts";
 import type { UploadWire } from "../protocol/upload-wire.ts";
 import type { Origin } from "../../types.ts";
+import { knownServers } from "./known-servers.ts";
 import { openSmartHttp, type Service, type SmartHttp, type SmartOptions } from "./smart.ts";
 
 export interface HttpOriginOptions extends SmartOptions, ReadingOptions {
@@ -29,6 +30,9 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
   let server = openSmartHttp(url, options);
   /** The previous session, whose last requests may still be running. */
   let retired: SmartHttp | null = null;
+  const known = knownServers();
+  /** An earlier origin's advertisement, which serves until a read fails. */
+  let borrowed = known?.get(printable);
   let uploads: Promise<Advertisement> | null = null;
   let receives: Promise<Advertisement> | null = null;
   let onAnswer = (): void => {};
@@ -41,6 +45,9 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
     try {
       return await retryTransient(work, signal);
     } catch (error) {
+      // The server may have changed, so the next read begins with its advertisement.
+      known?.delete(printable);
+      borrowed = undefined;
       const isMoved = asked.isRedirected || isAgentqError(error) && isRedirect(error);
       if (isMoved && asked === server && !signal?.aborted) {
         retired?.close();
@@ -60,6 +67,8 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
       const advertisement = await readAdvertisement(reader, service, server.name, true);
       // Reading to the end lets the connection be used again.
       while (await reader.packet() !== null);
+      // Only a request for an advertisement follows a redirect, so such a server is asked each time.
+      if (advertisement.version === 2 && !server.isRedirected) known?.set(printable, advertisement);
       return advertisement;
     } catch (error) {
       await reader.close();
@@ -69,6 +78,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
 
   /** The server's capabilities, cached. Protocol 0 also lists refs, which must be fresh. */
   async function uploadPack(fresh: boolean, signal?: AbortSignal): Promise<Advertisement> {
+    if (borrowed) return borrowed;
     if (uploads && fresh && (await uploads).version !== 2) uploads = null;
     const asking = uploads ??= advertise("git-upload-pack", signal);
     asking.then(onAnswer, () => {
@@ -103,6 +113,7 @@ export function openHttpOrigin(url: URL, printable: string, options: HttpOriginO
         try {
           const result = await read(reader, advertisement);
           while (await reader.packet() !== null);
+          onAnswer();
           return result;
         } finally {
           await reader.close();
