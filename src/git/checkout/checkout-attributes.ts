@@ -28,7 +28,7 @@ export function convertedAlike(
     list.filter(({ path }) => path === ".gitattributes" || path.endsWith("/.gitattributes"));
   const filesOf = (list: readonly TreeLeaf[]) =>
     rulesIn(list).map(({ path, mode, oid }) => `${path}\0${mode}\0${oid}`).join("\0");
-  if (filesOf(old) === filesOf(leaves)) return () => true;
+  if (old.length === 0 || filesOf(old) === filesOf(leaves)) return () => true;
   // The last commit may have come from another clone.
   if (!rulesIn(old).every(({ oid }) => repository.objects.has(oid))) return () => false;
   const before = repositoryAttributes(repository, leafFiles(repository.objects, old));

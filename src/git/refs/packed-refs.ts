@@ -83,6 +83,14 @@ function fromText(text: string, path: string): PackedRefs {
   };
 }
 
+/** One command looks up many refs in the same file, so the last text stays parsed. */
+let last: { readonly text: string; readonly refs: PackedRefs } | undefined;
+
+function parsedOnce(text: string, path: string): PackedRefs {
+  if (last?.text !== text) last = { text, refs: fromText(text, path) };
+  return last.refs;
+}
+
 /** Binary-searches an open, sorted file. */
 function searchable(fd: number, size: number, start: number, path: string): PackedRefs {
   const text = (at: number, length: number): string =>
@@ -185,7 +193,7 @@ export function withPackedRefs<T>(commonDir: string, work: (refs: PackedRefs) =>
         return work(searchable(fd, size, header.length, path));
       }
     }
-    return work(fromText(readAt(fd, 0, size).toString("latin1"), path));
+    return work(parsedOnce(readAt(fd, 0, size).toString("latin1"), path));
   } finally {
     closeSync(fd);
   }

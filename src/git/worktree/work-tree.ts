@@ -10,6 +10,7 @@ import fs, { type BigIntStats, constants, type Stats } from "node:fs";
 import { Buffer } from "node:buffer";
 import { errnoOf, ioError } from "../../platform/fs/durable.ts";
 import { byteString, fsBytes, type FsPath, fsPath } from "../../platform/fs/path-bytes.ts";
+import { quietly } from "../../platform/quietly.ts";
 import { type StatData, statData } from "../index/file-stat.ts";
 import { MAX_OBJECT, objectTooLarge } from "../objects/object-size.ts";
 import { quotePath } from "../paths/path-quote.ts";
@@ -163,8 +164,10 @@ export function openWorkTree(root: string): WorkTree {
     if (stat === null) return;
     if (!stat.isDirectory()) return permitted(parentOf(path), () => fs.unlinkSync(at(path)));
     if (removeIfEmpty(path)) return;
-    permitted(path, () => list(path)).forEach(({ name }) => {
+    permitted(path, () => list(path)).forEach(({ name, isDirectory }) => {
       const below = `${path}/${name}`;
+      // That saves a stat for each file. The slow way explains or repairs a failure.
+      if (!isDirectory && quietly(() => fs.unlinkSync(at(below)))) return;
       removeBelow(below, lookAt(below));
     });
     permitted(parentOf(path), () => fs.rmdirSync(at(path)));
