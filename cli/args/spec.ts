@@ -61,7 +61,7 @@ export interface CommandSpec {
   /** Worked examples: at least one. */
   readonly examples: readonly string[];
   readonly load: () => Promise<CommandModule>;
-  /** The command usually ends within milliseconds unless it lands tickets, so JIT compilation would not pay off. */
+  /** The command usually ends within milliseconds, or mostly waits, so early JIT compilation would not pay off. */
   readonly brief?: boolean;
   /** Runs even if the clone cannot be read, using its config if possible. The command reports the problem itself. */
   readonly withoutClone?: boolean;

@@ -15,6 +15,7 @@ const CHANGED: Readonly<Record<string, Partial<FlagSpec>>> = {
 
 export const RUN_COMMAND: CommandSpec = {
   path: ["run"],
+  brief: true,
   summary: "Run an agent on each job of a job queue, and land its work",
   details:
     "The agent gets the job's text on standard input, in a new clone of the branch. Its edits\n" +
