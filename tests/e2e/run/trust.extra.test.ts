@@ -227,7 +227,7 @@ scenario("a renewal extends the claim of the job's repair", async () => {
   const before = await status();
   const origin = await openOrigin(world.origin.dir);
   const queue = { namespace: "refs/weave", branch: "main", signal: new AbortController().signal };
-  await renewClaim(origin, queue, before.message.split(" ").at(-1));
+  await renewClaim(origin, queue, /^Job-Stamp: (\w+)$/m.exec(before.message)[1]);
   origin.close();
   assert.ok((await status()).reservedUntil > before.reservedUntil);
   gate.open();
