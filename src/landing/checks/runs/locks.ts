@@ -10,13 +10,13 @@ import fs from "node:fs";
 import { basename, dirname, join } from "node:path";
 import {
   breakStaleLock,
-  createLock,
   newLockText,
   ownerLiveness,
   readLock,
 } from "../../../git/transport/file/ref-lock.ts";
 import { BEAT_MS, SILENCE_MS, takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
 import { systemClock } from "../../../platform/clock.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
 import { randomBytes } from "../../../platform/hash.ts";
 import { hostProbe, processIdentity } from "../../../platform/process/host.ts";
 import { endedLives, showLife } from "../../../platform/process/liveness.ts";
@@ -91,10 +91,11 @@ export function breakDeadLocks(directory: string, lives: string): void {
   });
 }
 
+/** A plain file, because the sandbox of Claude Code renames the links that it finds in a git directory. @throws `io-error` */
 function replaceLock(path: string, text: string): void {
   const temporary = `${path}.new`;
   fs.rmSync(temporary, { force: true });
-  createLock(temporary, text);
+  writingTo(temporary, () => fs.writeFileSync(temporary, text, { flag: "wx" }));
   fs.renameSync(temporary, path);
 }
 
