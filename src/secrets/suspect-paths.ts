@@ -3,7 +3,7 @@
 const ENV_FILE = /(?:^|\/)\.env(?:\.[^/]+|~)?$/;
 const ENV_TEMPLATE =
   /(?:^|[./_-])(?:example|sample|template|tmpl|tpl|dist|defaults?|schema)(?:\.[^/]+)?$/;
-const LOCAL_ENV_FILE = /(?:^|\/)\.env(?:(?:\.[^/]+)?\.local)?$/;
+const LOCAL_ENV_FILE = /(?:^|\/)\.env(?:(?:\.[^/]+)?\.local|~)?$/;
 const SETTINGS_FILE = /(?:^|\/)(?:\.env(?:rc)?(?:\.[^/]+)?|[^/]+\.env|\.npmrc|\.yarnrc\.yml)$/;
 /** Translations, schemas and fixtures have these names too. */
 const CREDENTIAL_JSON = /(?:^|\/)(?:credentials|client_secret[^/]*)\.json$/;

@@ -116,6 +116,7 @@ test("an untracked leftover stops a submit once, and a staged or committed one l
 
 test("the guard refuses an editor's copy of an environment file", () =>
   withWorld(async ({ ada }) => {
+    assert.match(await ada("echo 1 | tee one .env~; agentq submit -m One"), /left out \.env~/);
     assert.match(await ada("save Copy .env~; agentq submit", 1), /environment file/);
   }));
 
