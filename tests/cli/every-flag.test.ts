@@ -35,6 +35,7 @@ test("exactly the listed flags are command-line only, and help says so", () => {
   assert.deepEqual(only.sort(), [
     "abandon --keep-above",
     "abandon --with-above",
+    "approve --key",
     "approve --yes",
     "cancel --reason",
     "clone --depth",
@@ -94,8 +95,10 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "revert --replace",
     "revert --revive",
     "revert --urgent",
+    "run --agent",
     "run --fail-on-dead-letters",
     "run --fail-status",
+    "run --from",
     "run --pause-status",
     "run --status",
     "scrub --accept",
