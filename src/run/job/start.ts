@@ -10,6 +10,7 @@ import { PATCH_FILE } from "../clone/clones.ts";
 import { endOfStart, removeGitLocks, workIn } from "../clone/edits.ts";
 import type { Workplace } from "../clone/workplace.ts";
 import { attemptOf, type Facts } from "../rules/decide.ts";
+import { isFresh } from "../rules/fold.ts";
 import { noteStart } from "../worker/limits.ts";
 import type { JobRecord } from "../worker/records.ts";
 import { RENEWAL_MS } from "./claims.ts";
@@ -56,6 +57,8 @@ export async function start(
     const report = await startAgent(run, record, message, prompt, asked).catch(async (error) => {
       if (isAgentqError(error, "command-not-started", "current-directory-gone")) {
         await place.note(endOfStart(record.job, { outcome: { kind: "interrupted" } }, before));
+        // Nobody has worked here, and the branch may have mended the cause by the next start.
+        if (isFresh(job)) await place.note({ type: "dropped" });
       }
       throw error;
     });

@@ -207,3 +207,7 @@ export const fold = (events: readonly Event[], from: Job = NEW_JOB): Job =>
 /** The clones that the job still needs. */
 export const clonesOf = ({ clone, earlier }: Job): string[] =>
   [clone, earlier?.clone].flatMap((path) => path ?? []);
+
+/** The agent's next start is its first in a new clone of the tip. */
+export const isFresh = (job: Pick<Job, "round" | "pause" | "stop">): boolean =>
+  job.round?.cause === "job" && job.pause === null && job.stop === null;

@@ -76,7 +76,7 @@ scenario(
     assert.match(await night, /it has spent \$0\.02 of \$0\.02/);
     assert.deepEqual(world.runs(), ["one job"]);
     const { stdout } = await run(world.ada, ["run", "night", "--status", "one"]);
-    assert.match(stdout, /Cost: +\$0\.02\n +Denied: +Bash: \.\/wide\.sh\n +Bash: touch x\n/);
+    assert.match(stdout, /denied tools: Bash: \.\/wide\.sh, Bash: touch x\n[^]*Cost: +\$0\.02\n/);
   },
 );
 

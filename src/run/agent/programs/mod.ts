@@ -1,5 +1,6 @@
 /** The agent programs that `run` knows by name. */
 import { AgentqError } from "../../../errors.ts";
+import { isFresh } from "../../rules/fold.ts";
 import type { Report } from "../../rules/events.ts";
 import type { Adapter, Start } from "../adapter.ts";
 import { blockedWith } from "../blocked.ts";
@@ -19,10 +20,6 @@ export interface NamedAgent {
 
 export const PROGRAMS: Readonly<Record<NamedAgent["program"], Program>> = { claude, codex, gemini };
 
-/** This is the first start in a new clone of the tip. */
-const isFresh = ({ job }: Start): boolean =>
-  job.round?.cause === "job" && job.pause === null && job.stop === null;
-
 function refusalOf(name: string, changed: readonly string[], { clone, redact }: Start): Report {
   const words =
     `agentq has not started ${name} again, because it would take permissions or hooks from files that this job has changed: ${
@@ -35,7 +32,7 @@ function refusalOf(name: string, changed: readonly string[], { clone, redact }: 
 function afterBrokenSettings(name: string, { message }: BrokenSettings, start: Start): Report {
   const reason = `${name} would run without the project's settings, because ${message}`;
   // Only a failure gets a repair a new clone, in which the branch may have corrected the file.
-  if (!isFresh(start)) {
+  if (!isFresh(start.job)) {
     return { outcome: { kind: "failed", reason, publicReason: reason, how: "certain" } };
   }
   throw new AgentqError("command-not-started", reason, {
@@ -46,7 +43,7 @@ function afterBrokenSettings(name: string, { message }: BrokenSettings, start: S
 export const namedProgram = ({ program: name, args = [] }: NamedAgent): Adapter => ({
   begin(start) {
     const program = PROGRAMS[name];
-    const changed = isFresh(start) ? [] : changedSettings(start, program.settings);
+    const changed = isFresh(start.job) ? [] : changedSettings(start, program.settings);
     if (changed.length > 0) return refusalOf(name, changed, start);
     try {
       const command = program.command(start);
