@@ -57,7 +57,7 @@ export async function start(
     const report = await startAgent(run, record, message, prompt, asked).catch(async (error) => {
       if (isAgentqError(error, "command-not-started", "current-directory-gone")) {
         await place.note(endOfStart(record.job, { outcome: { kind: "interrupted" } }, before));
-        // Nobody has worked here, and the branch may have mended the cause by the next start.
+        // Nobody has worked here, and the branch may have fixed the cause by the next start.
         if (isFresh(job)) await place.note({ type: "dropped" });
       }
       throw error;

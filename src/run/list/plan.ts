@@ -1,4 +1,4 @@
-/** Enqueues the jobs of a list that are new. A job is known by its id, and told from another by its first line. */
+/** Enqueues the jobs of a list that are new. A job is known by its id, and its first line distinguishes it from others. */
 import { AgentqError } from "../../errors.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { formatDate } from "../../platform/format.ts";
