@@ -89,6 +89,13 @@ async function* waitForAll() {
   }
 }
 
+/** On a slow machine the hook is also due earlier, for the failure that is not yet confirmed. */
+function isRefusalDue() {
+  const { tickets } = JSON.parse(fs.readFileSync(join(clone, ".git/agentq-tasks/t3.json"), "utf8"));
+  const due = fs.statSync(join(clone, ".git/worktrees/task/agentq-due"), { throwIfNoEntry: false });
+  return tickets.at(-1).reason !== null && due?.mtimeMs === 1000;
+}
+
 /** The loop that AGENTS.md teaches. */
 async function* script(prompt) {
   assert.ok(
@@ -107,8 +114,7 @@ async function* script(prompt) {
   yield run("echo 'The next task is unfinished.' | tee draft.txt");
   assert.deepEqual(notices(), []);
   fs.rmSync(join(home, "hold"));
-  const due = join(clone, ".git/worktrees/task/agentq-due");
-  await until("the refusal", () => fs.statSync(due, { throwIfNoEntry: false })?.mtimeMs === 1000);
+  await until("the refusal", isRefusalDue);
   yield run("echo 'Any tool brings the notice.'");
   assert.equal(notices().length, 1);
   assert.ok(!request.includes("undeclared"), "the notice holds the check's output");
