@@ -623,3 +623,12 @@ describe("the pool of worktrees", () => {
     assert.equal(git(repo, "worktree", "list").split("\n").length, 2);
   });
 });
+
+test("a worktree's lock is no link, which the sandbox of Claude Code would rename", () => {
+  const dir = tempDir();
+  const lock = takeWorktreeLock(dir, "verify");
+  assert.ok(lstatSync(join(dir, "verify.lock")).isFile());
+  assert.equal(takeWorktreeLock(dir, "verify"), null);
+  lock.release();
+  assert.ok(takeWorktreeLock(dir, "verify"));
+});

@@ -11,7 +11,8 @@
  */
 import fs from "node:fs";
 import type { Clock } from "../../platform/clock.ts";
-import { ioError } from "../../platform/fs/durable.ts";
+import { ioError, writingTo } from "../../platform/fs/durable.ts";
+import { quietly } from "../../platform/quietly.ts";
 import { ownerLiveness, readLock, releaseLock } from "../transport/file/ref-lock.ts";
 import { takeSingleLock } from "../transport/file/single-lock.ts";
 
@@ -22,12 +23,25 @@ export interface WorktreeLock {
   release(): void;
 }
 
+/**
+ * Replaces a held lock with a plain file. The sandbox of Claude Code renames the links that it finds in a git
+ * directory, so a lock must not stay one for long.
+ * @throws `io-error`
+ */
+export function replaceLock(path: string, text: string): void {
+  const temporary = `${path}.new`;
+  fs.rmSync(temporary, { force: true });
+  writingTo(temporary, () => fs.writeFileSync(temporary, text, { flag: "wx" }));
+  fs.renameSync(temporary, path);
+}
+
 /** Takes a worktree's lock, or returns null if another process may be using it. */
 export function takeWorktreeLock(directory: string, name: string): WorktreeLock | null {
   const path = `${directory}/${name}.lock`;
   const beat = `${directory}/${name}.beat`;
   const lock = takeSingleLock(path, directory);
   if (lock === null) return null;
+  quietly(() => replaceLock(path, lock.text));
   const touch = () => fs.writeFileSync(beat, lock.nonce);
   try {
     touch();

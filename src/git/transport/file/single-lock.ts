@@ -13,6 +13,7 @@ import {
 } from "./ref-lock.ts";
 
 export interface SingleLock {
+  readonly text: string;
   readonly nonce: string;
   /** Leaves the lock alone if it has changed hands. @throws `io-error` */
   release(): void;
@@ -59,6 +60,7 @@ export function takeLock(
     if (!isTaken) life?.end();
   }
   return {
+    text,
     nonce,
     release() {
       try {

@@ -14,9 +14,13 @@ import {
   ownerLiveness,
   readLock,
 } from "../../../git/transport/file/ref-lock.ts";
-import { BEAT_MS, SILENCE_MS, takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
+import {
+  BEAT_MS,
+  replaceLock,
+  SILENCE_MS,
+  takeWorktreeLock,
+} from "../../../git/worktree/worktree-lock.ts";
 import { systemClock } from "../../../platform/clock.ts";
-import { writingTo } from "../../../platform/fs/durable.ts";
 import { randomBytes } from "../../../platform/hash.ts";
 import { hostProbe, processIdentity } from "../../../platform/process/host.ts";
 import { endedLives, showLife } from "../../../platform/process/liveness.ts";
@@ -89,14 +93,6 @@ export function breakDeadLocks(directory: string, lives: string): void {
       breakStaleLock(join(directory, name), { lives, life: null });
     }
   });
-}
-
-/** A plain file, because the sandbox of Claude Code renames the links that it finds in a git directory. @throws `io-error` */
-function replaceLock(path: string, text: string): void {
-  const temporary = `${path}.new`;
-  fs.rmSync(temporary, { force: true });
-  writingTo(temporary, () => fs.writeFileSync(temporary, text, { flag: "wx" }));
-  fs.renameSync(temporary, path);
 }
 
 /** Makes a child process the owner of locks that this process holds. */
