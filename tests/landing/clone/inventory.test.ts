@@ -106,9 +106,9 @@ test("a tracked branch is in doubt unless it is the clone's own feature branch",
 
 test("a feature is not named like a release because it has such a word", () => {
   const releases =
-    "release release-1 release/next releases/v2 stable_1_2 stable production 7-1-stable v2 1.2.x";
+    "release release-1 release/next releases/v2 rel_1_2 support/1.x maint-1.2 lts stable prod production 7-1-stable v2 1.2.x";
   const features =
-    "release-notes stable-sort PROD-482 REL-7 support-12 fix/release-1 hotfix/1.2 123 v2-api";
+    "release-notes stable-sort PROD-482 support-utf8 fix/release-1 hotfix/1.2 123 v2-api";
   assert.deepEqual(releases.split(" ").filter((name) => !isReleaseName(name)), []);
   assert.deepEqual(features.split(" ").filter(isReleaseName), []);
 });

@@ -14,12 +14,13 @@ import { trackingRefOf } from "../working-copy/tracking.ts";
 import type { Upstream, View } from "./inventory.ts";
 import { madeIn } from "./sources.ts";
 
-const WORD = "(?:releases?|stable|production)";
+const WORD = "(?:releases?|rel|stable|maint|maintenance|support|lts|production)";
 const NUMBER = String.raw`v?\d+(?:[._-](?:\d+|x))*`;
 const RELEASE_NAME = new RegExp(
   `^(?:${
     [
       "releases?/.+",
+      "prod",
       `${WORD}(?:[/_-]?${NUMBER})?`,
       `${NUMBER}[_-]${WORD}`,
       // A bare number is more often that of an issue.
