@@ -5,8 +5,12 @@ import { WORK_FLAGS } from "../commands/queue/specs/waiting.ts";
 import { LANDER_FLAGS, SUBMIT_FLAGS } from "./landing-flags.ts";
 
 const CHANGED: Readonly<Record<string, Partial<FlagSpec>>> = {
-  "fail-status": { default: "65" },
-  "pause-status": { default: "75" },
+  "fail-status": {
+    description: "fail the job at once if a plain command exits with N (default: 65)",
+  },
+  "pause-status": {
+    description: "pause, and use no attempt, if a plain command exits with N (default: 75)",
+  },
   "max-failures": { description: "stop after N different jobs have failed in a row" },
   "job-timeout": { description: "stop the agent after S seconds and count it as a failure" },
   "until-empty": { description: "exit when no job can go on, with 0 if all have landed" },

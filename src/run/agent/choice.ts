@@ -39,10 +39,17 @@ export function chooseAdapter(
     );
   }
   if (isNamed) {
-    // The program decides what its exit statuses mean.
-    const how = { ...given, failStatus: undefined, pauseStatus: undefined };
-    commandHandler(queue, [agent.program], how);
-    return { adapter: namedProgram(agent), how };
+    if ((given.failStatus ?? given.pauseStatus) !== undefined) {
+      throw new AgentqError(
+        "usage",
+        "--fail-status and --pause-status apply only to a plain command",
+        {
+          hint: `Leave them out. agentq reads from ${agent.program} itself why it has ended.`,
+        },
+      );
+    }
+    commandHandler(queue, [agent.program], given);
+    return { adapter: namedProgram(agent), how: given };
   }
   // The agent runs in its clone, but its path is the caller's.
   const argv = agent.with(0, agent[0]!.includes("/") ? absolutePath(agent[0]!) : agent[0]!);

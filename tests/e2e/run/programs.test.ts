@@ -87,6 +87,7 @@ scenario("a cap without costs, and an unknown or missing program, take no job", 
     const [flags, words] of [
       [["--max-cost", "1", "--", world.program], /a plain command reports no cost[^]*--max-runs/],
       [["--max-cost", "1", "--agent", "codex"], /codex reports no cost/],
+      [["--fail-status", "3", "--agent", "claude"], /apply only to a plain command/],
       [["--max-cost", "$1", "--agent", "claude"], /takes a positive number/],
       [["--agent", "aider"], /no agent program "aider"[^]*claude, codex, gemini/],
       [["--agent", "gemini"], /no program "gemini"[^]*PATH/],
