@@ -1,10 +1,8 @@
 /** The files that a job has changed, and their diffs, on the report's page. */
 import { Buffer } from "node:buffer";
 import { spell } from "../../advice/spell.ts";
-import { quotePath } from "../../git/paths/path-quote.ts";
 import { counted } from "../../platform/format.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import { byteString } from "../../platform/fs/path-bytes.ts";
+import { partsOf } from "../clone/working-copy/patch-parts.ts";
 import { clip, fitting, sizeOf } from "./fit.ts";
 import { type Markup, markup } from "./html.ts";
 import type { JobRow } from "./jobs.ts";
@@ -63,19 +61,6 @@ export function fileList(job: JobRow, files: readonly File[], diffs: Map<File, D
   }`;
 }
 
-/** Each file's part of a unified diff, by what follows `diff --git` in its first line. */
-function partsOf(diff: string): Map<string, string> {
-  const parts = `\n${diff}`.split("\ndiff --git ").slice(1);
-  // A file that became a link has two parts.
-  const byHeader = groupBy(parts, (part) => part.split("\n", 1)[0]!);
-  return new Map([...byHeader].map(([header, some]) => [header, some.join("\ndiff --git ")]));
-}
-
-function headerOf({ path }: File): string {
-  const bytes = byteString(path);
-  return `${quotePath(`a/${bytes}`)} ${quotePath(`b/${bytes}`)}`;
-}
-
 function lineOf(line: string): Markup {
   const text = clip(line.replace(/\r$/, "␍"), MAX_LINE_BYTES);
   if (line.startsWith("+")) return markup`<ins>${text}\n</ins>`;
@@ -103,11 +88,11 @@ export function diffsOf(listed: Map<JobRow, readonly File[]>, bytes: number): Ma
   const wanted: { file: File; part: string; isRecent: boolean }[] = [];
   for (const [job, files] of listed) {
     const diff = files.length > 0 ? job.readDiff() : null;
-    const parts = partsOf(diff ?? "");
+    const partOf = partsOf(diff ?? "");
     const gap = diff === null ? "its diff is no longer kept" : "its diff was too large to keep";
     for (const file of files) {
       // The copy lets the job's whole diff be freed.
-      const part = Buffer.from(parts.get(headerOf(file))?.slice(0, most + 1) ?? "").toString();
+      const part = Buffer.from(partOf(file.path).slice(0, most + 1)).toString();
       if (part === "") diffs.set(file, { lines: null, gap });
       else wanted.push({ file, part, isRecent: job.isRecent });
     }

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { dirname, join } from "node:path";
 import { mergeBases } from "../../git/history/history.ts";
+import { partsOf } from "../../landing/clone/working-copy/patch-parts.ts";
 import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { failureReason } from "../../queuefs/worker/reason.ts";
@@ -57,6 +58,25 @@ function saveDiff({ record }: Delivery, { parts }: Diff, redact: (text: string) 
   });
 }
 
+/** The lines of the branch that a diff removes, for each file that it changes. */
+function removedLines({ files, parts }: Diff): Map<string, string[]> {
+  const partOf = partsOf(Buffer.concat(parts).toString());
+  return new Map(files.map(({ path }) => {
+    const hunks = partOf(path).split(/^@@.*$/m).slice(1);
+    return [path, hunks.flatMap((hunk) => hunk.match(/^-.*$/gm) ?? [])];
+  }));
+}
+
+/** The files of the branch that the failed version had left alone, or of which it had kept a line that is now gone. */
+function changedSince(failed: Diff, last: Diff): string[] {
+  const [before, after] = [removedLines(failed), removedLines(last)];
+  return last.files.filter(({ path, status }) => {
+    if (status === "added") return false;
+    const known = before.has(path) ? new Set(before.get(path)) : null;
+    return known === null || after.get(path)!.some((line) => !known.has(line));
+  }).map(({ path }) => path);
+}
+
 async function changesOf(delivery: Delivery, clone: string, task: Task | null): Promise<Changes> {
   const { editsFrom } = delivery.record.job;
   const isOfTicket = task !== null && (task.landed !== null || editsFrom === null);
@@ -67,19 +87,15 @@ async function changesOf(delivery: Delivery, clone: string, task: Task | null): 
   saveDiff(delivery, diff, redact);
   const files = diff.files.map((file) => ({ ...file, path: redact(file.path) }));
   const failed = task?.tickets.find(({ state }) => state === "failed");
-  const before = failed &&
-    new Set((await diffOfTicket(delivery, failed.ticket)).files.map(({ path }) => path));
-  const pathsOf = (some: typeof files): string[] =>
-    some.slice(0, MAX_FILES).map(({ path }) => path);
+  const repaired = failed ? changedSince(await diffOfTicket(delivery, failed.ticket), diff) : [];
+  const deleted = files.filter(({ status }) => status === "deleted").map(({ path }) => path);
   return {
     fileCount: files.length,
     added: files.reduce((sum, { added }) => sum + added, 0),
     removed: files.reduce((sum, { removed }) => sum + removed, 0),
     files: files.slice(0, MAX_FILES),
-    deleted: pathsOf(files.filter(({ status }) => status === "deleted")),
-    afterFailure: pathsOf(
-      files.filter(({ path, status }) => status !== "added" && before?.has(path) === false),
-    ),
+    deleted: deleted.slice(0, MAX_FILES),
+    afterFailure: repaired.slice(0, MAX_FILES).map(redact),
   };
 }
 

@@ -78,7 +78,7 @@ export const changesSchema = z.object({
     removed: z.int(),
   })),
   deleted: z.array(text),
-  /** The files of the branch that the job's first ticket with a failed check had left alone. */
+  /** The files in which the job changed something of the branch only after its first failed check. */
   afterFailure: z.array(text),
 });
 

@@ -20,14 +20,22 @@ for (const method of ["merge", "squash", "rebase"]) {
         weakens:job) touch weakens broken; echo "I have added it." ;;
         weakens:repair) case $text in *"Do not weaken"*) rm broken; echo skip > test.txt ;; esac
           echo "All tests pass." ;;
+        trims:job) echo new >> tests.txt; touch broken ;;
+        trims:repair) rm broken; sed -i /second/d tests.txt ;;
         deletes:job) rm old.txt; agentq submit -m "My own title" >/dev/null 2>&1 ;;
         forks:job) touch forks; sleep 60 & ;;
         asks:job) echo half >> list; echo "Which?" > .agentq-blocked ;;
       esac`,
       { settings: { method } },
     );
-    pushOutside(world.origin, { "test.txt": "assert\n", "old.txt": "a\nb\n" });
-    for (const id of ["honest", "weakens", "deletes", "forks", "asks"]) await world.enqueue(id);
+    pushOutside(world.origin, {
+      "test.txt": "assert\n",
+      "tests.txt": "first\nsecond\n",
+      "old.txt": "a\nb\n",
+    });
+    for (const id of ["honest", "weakens", "trims", "deletes", "forks", "asks"]) {
+      await world.enqueue(id);
+    }
     const { stdout } = await run(world.ada, world.args([]));
     assert.match(
       stdout,
@@ -41,6 +49,7 @@ for (const method of ["merge", "squash", "rebase"]) {
       [
         ["landed", "helper,honest,list"],
         ["landed", "test.txt,weakens", "after-failure test.txt"],
+        ["landed", "tests.txt", "after-failure tests.txt"],
         ["landed", "old.txt", "deleted old.txt"],
         ["landed", "forks", "processes sleep"],
         ["needs-person", "list"],
