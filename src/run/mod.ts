@@ -25,6 +25,7 @@ import { checkRun, type RunOptions } from "./worker/options.ts";
 import { labelOf, nameOf } from "./worker/records.ts";
 import { messagesOf, type Queues, recordsOf, type Run } from "./worker/run.ts";
 import { createStarts } from "./worker/starts.ts";
+import { assertSettingsLanded } from "./worker/unlanded-settings.ts";
 import { closeVanished } from "./worker/vanished.ts";
 import { createWaiting } from "./worker/waiting.ts";
 
@@ -125,6 +126,9 @@ async function prepare(
     namespace: source.namespace,
     branch: await cache.branchOf(clientOptions, signal),
   };
+  if (branch === undefined && !options.checks?.verifyCmd) {
+    await assertSettingsLanded(context, target.branch);
+  }
   const landing = { use: clientIn(cache, clientOptions), withOrigin: cache.withOrigin };
   const drain = (why: string): void => draining.abort(why);
   const listed = options.list

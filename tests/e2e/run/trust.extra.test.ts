@@ -8,7 +8,7 @@ import { renewClaim } from "../../../src/run/job/claims.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeGate } from "../harness/faults.ts";
-import { setHook } from "../harness/origin.ts";
+import { pushOutside, setHook } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 import { night } from "./world.ts";
 
@@ -232,4 +232,18 @@ scenario("a renewal extends the claim of the job's repair", async () => {
   assert.ok((await status()).reservedUntil > before.reservedUntil);
   gate.open();
   assert.equal((await worker.done).status, 0);
+});
+
+scenario("settings that have not landed stop a night, which they would not check", async () => {
+  const world = await night("touch broken", { settings: null });
+  const settings = JSON.stringify({ verify: "test ! -e broken" });
+  write(world.ada.dir, "agentq.json", settings);
+  await world.enqueue("job");
+  const { status, stderr } = await run(world.ada, world.args([]));
+  assert.equal(status, 64, stderr);
+  assert.match(stderr, /main lacks the agentq\.json of this checkout/);
+  assert.deepEqual(world.runs(), []);
+  pushOutside(world.origin, { "agentq.json": settings });
+  await world.run(1, "--repairs", "0");
+  assert.deepEqual([world.runs(), world.files()], [["job job"], ["agentq.json", "list"]]);
 });
