@@ -103,7 +103,7 @@ function explainOutput(trial: FailedTrial): string[] {
     ...programs.length === 0 ? explainHiddenFolder(trial) : [],
     failures.some(({ isSetup }) => isSetup)
       ? `The install failed, so no check ran. Fix the error above, or correct "${installer}" in ${CONFIG_FILE}.`
-      : `If the command also fails in your clone, fix that or correct "verify" in ${CONFIG_FILE}. If it passes there, add the step that it relies on, such as a build.`,
+      : `If the command also fails in your clone, fix that or correct "verify" in ${CONFIG_FILE}. If it passes there, add the step that it relies on, such as a build, before it and without "together".`,
   ].filter((sentence) => sentence !== false);
 }
 
