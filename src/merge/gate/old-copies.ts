@@ -38,9 +38,13 @@ export function findOldCopy(
   if (last === undefined || earlier === undefined) return [];
   if (isLockFile(path) || generatorOf?.(path) || isGenerated(attributes(path))) return [];
   const between = fileAt(last.tip);
-  files.need([current, proposed, between]);
+  const undone = reverted.map(({ tip, landed }) => [fileAt(tip), fileAt(landed)] as const);
+  files.need([current, proposed, between, ...undone.flat()]);
+  const lost = new Set(addedLines(files, proposed, current).keys());
+  for (const [before, after] of undone) {
+    for (const key of addedLines(files, before, after).keys()) lost.delete(key);
+  }
   // A value that several landings changed in turn may well go back to its first one.
-  const lost = addedLines(files, proposed, current);
   if (![...addedLines(files, proposed, between).keys()].some((key) => lost.has(key))) return [];
   const result = { ...proposed, path };
   const file = { base: proposed, side: current, other: proposed, result, latest: result };

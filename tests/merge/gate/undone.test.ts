@@ -105,6 +105,13 @@ test("a file that goes back before several landings is refused", () => {
   assert.deepEqual(judgeOldCopy("f", ["limit 5\n", "limit 60\n", "limit 90\n"]), { ok: true });
 });
 
+test("the last of several reverts may bring a file back to its first version", () => {
+  const landed = ["a\n", "a\nb\n", "a\nb\nc\n"];
+  assert.deepEqual(judgeOldCopy("f", [...landed, "a\nb\n"], reverting("$1")), { ok: true });
+  assert.deepEqual(judgeOldCopy("f", [...landed, "a\nc\n"], reverting("$2")), { ok: true });
+  refusal(judgeOldCopy("f", [...landed, "a\nb\nc\nd\n"], reverting("$2")));
+});
+
 test("a file may go back before several landings if their lines move to another", () => {
   const versions = ["nothing yet\n", "add login\n", "add login\nadd cart\n"];
   assert.deepEqual(judgeOldCopy("notes", versions, undefined, versions[2]), { ok: true });
