@@ -1,27 +1,19 @@
 /** Installs the real tools of each ecosystem from Debian, conda-forge and npm. */
 import { execFileSync } from "node:child_process";
-import { existsSync } from "node:fs";
+import { existsSync, mkdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 
 const CACHE = resolve("node_modules/.cache/ecosystems");
 const quiet = { stdio: ["ignore", "ignore", "inherit"] };
 
+/** Two test files may ask for one package at once, and a prefix exists long before it is complete. */
 export function fromCondaForge(name: string): string {
   const prefix = join(CACHE, name);
-  if (!existsSync(join(prefix, "conda-meta"))) {
-    execFileSync("micromamba", [
-      "create",
-      "-q",
-      "-y",
-      "-p",
-      prefix,
-      "--override-channels",
-      "-c",
-      "conda-forge",
-      name,
-    ], quiet);
-  }
+  const script = `test -e "$1/complete" && exit
+    micromamba create -q -y -p "$1" --override-channels -c conda-forge "$2" && touch "$1/complete"`;
+  mkdirSync(CACHE, { recursive: true });
+  execFileSync("flock", [`${prefix}.lock`, "sh", "-c", script, "sh", prefix, name], quiet);
   return prefix;
 }
 

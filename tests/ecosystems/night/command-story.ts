@@ -55,7 +55,7 @@ assert.match(results[3], /Tested main\.c one\.c/);
 assert.equal(git(origin, "diff", "--name-status", base, "main"), "A\tgenerated.txt\nA\tone.c");
 assert.doesNotMatch(git(origin, "log", "--format=%s", "main"), /Mine/);
 assert.deepEqual(["written", "touched"].filter((file) => fs.existsSync(join(home, file))), []);
-assert.equal(job.lastWords, "Done.");
+assert.equal(job.summary, "Done.");
 assert.equal(
   job.deniedTools.some((call) => call.endsWith(": mv main.c moved.c")),
   name !== "Codex",
