@@ -1,4 +1,6 @@
 /** `queue failed ls|show|retry|prune`: dead letters. */
+import { existsSync } from "node:fs";
+import { join } from "node:path";
 import type { DeadLetter, QueueBackend, RetryOptions } from "../../../src/queuefs/contract.ts";
 import { messageDocument } from "../../../src/queuefs/payload.ts";
 import { AgentqError, isAgentqError } from "../../../src/errors.ts";
@@ -77,16 +79,13 @@ async function retryNamed(
   ids: readonly string[],
   { note }: RetryOptions,
 ): Promise<string[]> {
-  try {
-    return await backend.failed.retry(queue, ids, { note });
-  } catch (error) {
-    const state = optionalState(context);
-    if (!isAgentqError(error, "message-not-found") || ids.length > 1 || !state) throw error;
+  const state = optionalState(context);
+  if (ids.length === 1 && state && existsSync(join(state, "jobs"))) {
     const { sendBack } = await import("../../../src/run/worker/send-back.ts");
     const settings = { ...context.settings, signal: context.signal, state };
-    if (!await sendBack(backend, { queue, id: ids[0]!, note }, settings)) throw error;
-    return [...ids];
+    if (await sendBack(backend, { queue, id: ids[0]!, note }, settings)) return [...ids];
   }
+  return await backend.failed.retry(queue, ids, { note });
 }
 
 /**

@@ -87,7 +87,7 @@ export async function withdrawJob(
   if (removed.length === 0) {
     if (!last || (await backend.messages(queue)).some((one) => one.id === id)) return false;
     if (last.job.ending && isLanded(last.job.ending)) throw tooLate(cancelled, last.target?.branch);
-    if (last.job.ending !== null) return false;
+    if (last.job.ending !== null && last.job.ending.kind !== "approval") return false;
     names.push(last.name);
   }
   const begun = all.filter(({ name, job }) =>

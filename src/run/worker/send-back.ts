@@ -1,12 +1,13 @@
 /** What `queue failed retry` does for a job of `run` that has landed and was reverted. */
 import { spell } from "../../advice/spell.ts";
-import { AgentqError } from "../../errors.ts";
+import { AgentqError, isAgentqError } from "../../errors.ts";
 import { readText } from "../../git/files.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
 import type { QueueBackend } from "../../queuefs/contract.ts";
 import { withNote } from "../../queuefs/note.ts";
 import { logPathOf } from "../agent/logs.ts";
 import { taskOrNull, withLanding } from "../job/landing.ts";
+import { isOwnTask } from "../job/ownership.ts";
 import { retryFollowers } from "../job/parents.ts";
 import { hasLanded } from "../rules/task.ts";
 import { amend, recordsOfQueues } from "./records.ts";
@@ -27,12 +28,15 @@ export async function sendBack(
   const record = recordsOfQueues(settings.state, backend, [queue]).findLast((one) => one.id === id);
   const text = record && readText(logPathOf(record, "txt"));
   if (!text || (await backend.messages(queue)).some((one) => one.id === id)) return false;
-  const task = await withLanding(
-    settings,
-    record.target ?? {},
-    (landing) => taskOrNull(landing, id),
-  );
-  if (task === null || task.number !== record.job.task) return false;
+  const letter = (await backend.failed.list(queue)).findLast((one) => one.id === id);
+  // A person can land a dead letter by the command that it names. The retry of any other needs no origin.
+  if (letter && !record.job.ending?.command) return false;
+  const task = await withLanding(settings, record.target ?? {}, async (landing) => {
+    const task = await taskOrNull(landing, id);
+    const job = { task: record.job.task, hasBegun: false };
+    return task && await isOwnTask(landing, task, record.token, job) ? task : null;
+  }).catch((error) => letter && isAgentqError(error) ? null : Promise.reject(error));
+  if (task === null || letter && hasLanded(task)) return false;
   if (hasLanded(task)) {
     throw new AgentqError("job-landed", `job ${id} has landed, and was not reverted`, {
       hint: `To undo it first, run ${spell("revert", { key: id, branch: task.branch })}`,
@@ -43,6 +47,7 @@ export async function sendBack(
   const why = `This job landed as commit ${task.landed}, and was then reverted. Do it again.`;
   const data = withNote(id, new TextEncoder().encode(text), [why, note].filter(Boolean).join("\n"));
   await backend.enqueue(queue, [{ id, data }]);
+  if (letter) await backend.failed.prune(queue, { failedIds: [letter.failedId] });
   // The new job takes its place in every listing.
   amend(record, "remove");
   await retryFollowers({ backend, queues: [queue] }, id);

@@ -103,6 +103,35 @@ scenario("a job is undone and sent back with a note, twice, by its id", async ()
   assert.deepEqual(JSON.parse(stdout).jobs.map(({ state }) => state), ["landed", "landed"]);
 });
 
+scenario("a dead letter that a person has landed and reverted is sent back", async () => {
+  const world = await night(`case $text in
+    *"was then reverted"*"Only the work"*) touch work ;;
+    *) touch work; echo >> agentq.json ;;
+  esac`);
+  await world.enqueue("a");
+  await follow(world, (await world.run(1)).a.command);
+  await follow(world, await actionOf(world, "a", "Undo it"));
+  await follow(
+    world,
+    (await actionOf(world, "a", "Send it back")).replace("WHY", "'Only the work'"),
+  );
+  assert.equal((await world.run()).a.outcome, "landed");
+  assert.deepEqual([world.files(), await world.deadLetters()], [
+    ["agentq.json", "list", "work"],
+    "",
+  ]);
+});
+
+scenario("a job that waits for approval can be cancelled", async () => {
+  const world = await night("touch risky", { settings: { review: ["/risky"] } });
+  await world.enqueue("a");
+  await world.run(1);
+  await follow(world, "agentq queue cancel night a");
+  assert.equal((await runJson(world.ada, ["run", "night", "--status"])).jobs[0].state, "removed");
+  assert.notEqual((await world.follow("agentq approve --key a --yes")).status, 0);
+  assert.ok(!world.files().includes("risky"));
+});
+
 scenario("a secret in a file or in its name is not kept for the review", async () => {
   const token = `ghp_${"a1B2c3D4e5F6".repeat(3)}`;
   const world = await night(`echo ${token} > ${token}; echo Why > .agentq-blocked`);
