@@ -81,11 +81,3 @@ test("a comparison is kept however the step spells its failure, unless it is onl
   }
   assert.equal((await plan(`${build}\n${diff}`))[0], `${build} && ${diff}`);
 });
-
-test("a script is not left out once the checks list each of its steps", async () => {
-  const scripts = { lint: "eslint .", test: "npm run lint && node --test" };
-  const project = projectOf({ "package.json": JSON.stringify({ scripts }) });
-  const { leftOut } = planChecks(project, await readCi(project));
-  assert.deepEqual(leftOut(["npm run lint", "node --test"]), []);
-  assert.deepEqual(leftOut(["npm run lint"]).map(({ step }) => step), ["npm test"]);
-});

@@ -31,20 +31,15 @@ export function notReached(
     }))
   ).filter((target) => !candidates.some(({ step }) => step === target.step));
   const reached = checks.flatMap((check) => reach(project, check)).map(suiteOf);
-  const areReached = (commands: readonly ShellCommand[]): boolean =>
-    commands.length > 0 &&
-    commands.map(suiteOf).every((one) =>
-      reached.some((other) => `${other} -- `.startsWith(`${one} -- `))
+  return [...candidates, ...targets].filter(({ step, command, source }) => {
+    const own = readCommands(command ?? step, command ? source : "").filter(({ words }) =>
+      words[0] !== "cd"
     );
-  const isWork = ({ words }: ShellCommand): boolean => words[0] !== "cd";
-  const scriptOf = (
-    { step, command, source }: LeftOut,
-  ): [script: string, folder: string] => [command ?? step, command ? source : ""];
-  // The checks may list the steps of a script one by one.
-  const isSplit = (one: LeftOut): boolean =>
-    areReached(reach(project, ...scriptOf(one)).filter((step) => !step.isCall && isWork(step)));
-  return [...candidates.filter((one) => !isSplit(one)), ...targets]
-    .filter((one) => !areReached(readCommands(...scriptOf(one)).filter(isWork)));
+    return own.length === 0 ||
+      !own.map(suiteOf).every((one) =>
+        reached.some((other) => `${other} -- `.startsWith(`${one} -- `))
+      );
+  });
 }
 
 /** The usual scripts of a package, for the kinds that its check lacks. */
