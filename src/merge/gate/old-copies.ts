@@ -40,12 +40,16 @@ export function findOldCopy(
   const between = fileAt(last.tip);
   const undone = reverted.map(({ tip, landed }) => [fileAt(tip), fileAt(landed)] as const);
   files.need([current, proposed, between, ...undone.flat()]);
-  const lost = new Set(addedLines(files, proposed, current).keys());
+  const lost = addedLines(files, proposed, current);
   for (const [before, after] of undone) {
-    for (const key of addedLines(files, before, after).keys()) lost.delete(key);
+    for (const [key, count] of addedLines(files, before, after)) {
+      lost.set(key, (lost.get(key) ?? 0) - count);
+    }
   }
   // A value that several landings changed in turn may well go back to its first one.
-  if (![...addedLines(files, proposed, between).keys()].some((key) => lost.has(key))) return [];
+  if (![...addedLines(files, proposed, between).keys()].some((key) => (lost.get(key) ?? 0) > 0)) {
+    return [];
+  }
   const result = { ...proposed, path };
   const file = { base: proposed, side: current, other: proposed, result, latest: result };
   const hunks = lossesIn(files, file).losses.flatMap(({ hunk }) => hunk ?? []);

@@ -110,6 +110,7 @@ test("the last of several reverts may bring a file back to its first version", (
   assert.deepEqual(judgeOldCopy("f", [...landed, "a\nb\n"], reverting("$1")), { ok: true });
   assert.deepEqual(judgeOldCopy("f", [...landed, "a\nc\n"], reverting("$2")), { ok: true });
   refusal(judgeOldCopy("f", [...landed, "a\nb\nc\nd\n"], reverting("$2")));
+  refusal(judgeOldCopy("f", [...landed, "a\nb\nc\nb\n"], reverting("$3")));
 });
 
 test("a file may go back before several landings if their lines move to another", () => {
