@@ -18,6 +18,7 @@ import { clientIn, SILENT, sourceOf } from "./clone/source.ts";
 import { enqueueList } from "./list/plan.ts";
 import type { RunDocument } from "./show/schema.ts";
 import { summarize } from "./show/summary.ts";
+import { checkedBranch } from "./worker/checked-branch.ts";
 import { createHandler } from "./worker/handler.ts";
 import { nightBefore } from "./worker/limits.ts";
 import { keptSlots } from "./worker/old-slots.ts";
@@ -25,7 +26,6 @@ import { checkRun, type RunOptions } from "./worker/options.ts";
 import { labelOf, nameOf } from "./worker/records.ts";
 import { messagesOf, type Queues, recordsOf, type Run } from "./worker/run.ts";
 import { createStarts } from "./worker/starts.ts";
-import { assertSettingsLanded } from "./worker/unlanded-settings.ts";
 import { closeVanished } from "./worker/vanished.ts";
 import { createWaiting } from "./worker/waiting.ts";
 
@@ -121,14 +121,14 @@ async function prepare(
       throw missingBranch(context, branch, await cache.branchOf({ namespace, state }, signal));
     }
   }
+  const found = await cache.branchOf(clientOptions, signal);
   const target = {
     url: source.url,
     namespace: source.namespace,
-    branch: await cache.branchOf(clientOptions, signal),
+    branch: branch === undefined
+      ? await checkedBranch(context, found, Boolean(options.checks?.verifyCmd))
+      : found,
   };
-  if (branch === undefined && !options.checks?.verifyCmd) {
-    await assertSettingsLanded(context, target.branch);
-  }
   const landing = { use: clientIn(cache, clientOptions), withOrigin: cache.withOrigin };
   const drain = (why: string): void => draining.abort(why);
   const listed = options.list

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { openOrigin } from "../../../mod.ts";
 import { renewClaim } from "../../../src/run/job/claims.ts";
-import { git, tempDir, write } from "../../helpers/git.ts";
+import { commit, git, tempDir, write } from "../../helpers/git.ts";
 import { makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeGate } from "../harness/faults.ts";
 import { pushOutside, setHook } from "../harness/origin.ts";
@@ -247,3 +247,20 @@ scenario("settings that have not landed stop a night, which they would not check
   await world.run(1, "--repairs", "0");
   assert.deepEqual([world.runs(), world.files()], [["job job"], ["agentq.json", "list"]]);
 });
+
+scenario(
+  "a night's hints name the team's branch, whose settings were pushed with git",
+  async () => {
+    const world = await night("touch work", { settings: null });
+    const { dir } = world.ada;
+    fs.rmSync(join(world.origin.dir, "hooks/pre-receive"));
+    git(dir, "switch", "-qc", "develop");
+    commit(dir, "Set up agentq", {
+      "agentq.json": JSON.stringify({ branch: "develop", verify: "test -e work" }),
+    });
+    git(dir, "push", "-qu", "origin", "develop");
+    await world.enqueue("job");
+    const { job } = await world.run();
+    assert.deepEqual([job.state, job.branch, world.files()], ["landed", "develop", ["list"]]);
+  },
+);

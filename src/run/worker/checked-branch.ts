@@ -1,0 +1,64 @@
+/** Keeps a whole night from landing unchecked, because the caller's `agentq.json` has not reached the jobs' branch. */
+import fs from "node:fs";
+import { join } from "node:path";
+import { AgentqError, orElse } from "../../errors.ts";
+import { parseCommit } from "../../git/objects/commit.ts";
+import type { Repository } from "../../git/repository/repository.ts";
+import type { ObjectReader, Oid } from "../../git/types.ts";
+import { type Context, followingSettings } from "../../landing/client/call/context.ts";
+import { openSession } from "../../landing/client/call/session.ts";
+import { lastSeenTip } from "../../landing/clone/working-copy/switch/lines.ts";
+import { readingTip } from "../../landing/queue/objects/read-tip.ts";
+import { branchConfigEntry, CONFIG_FILE } from "../../landing/settings/branch-config.ts";
+
+const hasSettingsAt = (objects: ObjectReader, tip: Oid | null): boolean =>
+  tip !== null &&
+  branchConfigEntry(objects, parseCommit(objects.read(tip).data, tip).tree) !== null;
+
+async function hasSettings(context: Context, clone: Repository, branch: string): Promise<boolean> {
+  const { remote, signal } = context;
+  if (orElse(false, () => hasSettingsAt(clone.objects, lastSeenTip(clone, remote, branch)))) {
+    return true;
+  }
+  const origin = await context.origin();
+  const ref = `refs/heads/${branch}`;
+  const tip = (await origin.refs([ref], signal)).refs.get(ref) ?? null;
+  return await readingTip(
+    origin,
+    tip,
+    { clone, signal },
+    (objects) => hasSettingsAt(objects, tip),
+  ) === true;
+}
+
+/**
+ * The branch of a run that names none.
+ * @param found the default branch as the origin alone shows it
+ * @param hasOwnCheck the run has a check that needs no settings
+ * @throws `usage`
+ */
+export async function checkedBranch(
+  context: Context,
+  found: string,
+  hasOwnCheck: boolean,
+): Promise<string> {
+  const clone = context.repositoryOrNull();
+  if (!clone?.workTree || !fs.existsSync(join(clone.workTree, CONFIG_FILE))) return found;
+  if (await hasSettings(context, clone, found)) return found;
+  // Before its first ticket, only a clone finds a branch whose settings were pushed with git. The jobs' clones do too.
+  const { queue } = await openSession(followingSettings<Context>(Object.create(context)), {
+    cached: true,
+  });
+  const { branchName } = queue.names;
+  if (branchName !== found && await hasSettings(context, clone, branchName)) return branchName;
+  if (hasOwnCheck) return found;
+  throw new AgentqError(
+    "usage",
+    `no job was started, because ${found} lacks the ${CONFIG_FILE} of this checkout, so no check would run`,
+    {
+      hint:
+        "Submit that file first. If it has landed on another branch, name that one with --branch.",
+      details: { branch: found },
+    },
+  );
+}
