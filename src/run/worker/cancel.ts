@@ -70,10 +70,19 @@ const tooLate = ({ queue, id }: CancelledJob, branch: string | undefined): Agent
     details: { queue, id },
   });
 
+/** A repeated cancel may have been meant for a later message with that id, so it declines nothing. */
+const needsDecision = ({ queue, id }: CancelledJob, { job, target }: JobRecord): AgentqError =>
+  new AgentqError("message-not-found", `job ${id} has left its queue, because it needed approval`, {
+    hint: `Only if the user declines its change, run ${
+      spell("cancel", job.task!, { branch: target?.branch })
+    }`,
+    details: { queue, id },
+  });
+
 /**
  * Withdraws the tasks of the removed messages. It contacts the origin only if a record shows a start, or if the queue
  * is kept there. If nothing was removed, it finishes an earlier cancel, and returns whether there was one.
- * @throws `job-landed`
+ * @throws `job-landed`, `message-not-found`
  */
 export async function withdrawJob(
   backend: QueueBackend,
@@ -87,7 +96,8 @@ export async function withdrawJob(
   if (removed.length === 0) {
     if (!last || (await backend.messages(queue)).some((one) => one.id === id)) return false;
     if (last.job.ending && isLanded(last.job.ending)) throw tooLate(cancelled, last.target?.branch);
-    if (last.job.ending !== null && last.job.ending.kind !== "approval") return false;
+    if (last.job.ending?.kind === "approval") throw needsDecision(cancelled, last);
+    if (last.job.ending !== null) return false;
     names.push(last.name);
   }
   const begun = all.filter(({ name, job }) =>

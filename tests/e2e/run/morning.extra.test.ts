@@ -122,11 +122,12 @@ scenario("a dead letter that a person has landed and reverted is sent back", asy
   ]);
 });
 
-scenario("a job that waits for approval can be cancelled", async () => {
+scenario("the cancel of a job that needs approval names the command that declines it", async () => {
   const world = await night("touch risky", { settings: { review: ["/risky"] } });
   await world.enqueue("a");
   await world.run(1);
-  await follow(world, "agentq queue cancel night a");
+  const { stderr } = await world.follow("agentq queue cancel night a");
+  await follow(world, /declines its change, run (.*)/.exec(stderr)[1]);
   assert.equal((await runJson(world.ada, ["run", "night", "--status"])).jobs[0].state, "removed");
   assert.notEqual((await world.follow("agentq approve --key a --yes")).status, 0);
   assert.ok(!world.files().includes("risky"));
