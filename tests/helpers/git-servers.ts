@@ -5,6 +5,7 @@ import net from "node:net";
 import { join } from "node:path";
 import process from "node:process";
 import { gitEnv, tempDir } from "./git.ts";
+import { freePort } from "./ports.ts";
 import { LONG } from "./size.ts";
 
 const running = new Set<ChildProcess>();
@@ -41,15 +42,6 @@ export async function startOn(
     };
   }
   throw new Error("the server does not start");
-}
-
-export function freePort(): Promise<number> {
-  return new Promise((resolve) => {
-    const probe = net.createServer().listen(0, "127.0.0.1", () => {
-      const { port } = probe.address() as net.AddressInfo;
-      probe.close(() => resolve(port));
-    });
-  });
 }
 
 function accepts(port: number): Promise<boolean> {

@@ -6,7 +6,8 @@ import { parseRedisUrl } from "../../src/queuefs/backends/redis/address.ts";
 import { redisBackend } from "../../src/queuefs/backends/redis/backend.ts";
 import { placed, redirected } from "../../src/queuefs/backends/redis/cluster-nodes.ts";
 import { callerOwner, workerOwner } from "../../src/queuefs/owner.ts";
-import { bytes, freePort, startCluster, startRedis, until, untilSlowly } from "./helpers/redis.ts";
+import { freePort } from "../helpers/ports.ts";
+import { bytes, startCluster, startRedis, until, untilSlowly } from "./helpers/redis.ts";
 
 const LONG = { timeout: 120_000 };
 const take = { owner: callerOwner("test"), leaseMs: 60_000 };

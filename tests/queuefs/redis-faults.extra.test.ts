@@ -17,14 +17,8 @@ import type { Delivery } from "../../src/queuefs/contract.ts";
 import { workerOwner } from "../../src/queuefs/owner.ts";
 import { startWorker } from "../../src/queuefs/worker.ts";
 import { tempDir } from "../helpers/git.ts";
-import {
-  bytes,
-  freePort,
-  startRedis,
-  startSentinels,
-  until,
-  untilSlowly,
-} from "./helpers/redis.ts";
+import { freePort } from "../helpers/ports.ts";
+import { bytes, startRedis, startSentinels, until, untilSlowly } from "./helpers/redis.ts";
 
 const owner = workerOwner();
 const take = { owner, leaseMs: 60_000 };

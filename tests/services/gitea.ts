@@ -4,7 +4,8 @@ import { spawnSync } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
-import { freePort, makeKey, startOn } from "../helpers/git-servers.ts";
+import { makeKey, startOn } from "../helpers/git-servers.ts";
+import { freePort } from "../helpers/ports.ts";
 import { gitEnv, tempDir } from "../helpers/git.ts";
 
 /** Gitea hashes a token 10,000 times for each request. Every account also has this password, whose hash is cheap. */

@@ -1,10 +1,10 @@
 /** Smart HTTP as people run it: nginx, fcgiwrap and `git http-backend`, basic auth, and TLS under a CA of its own. */
 import { execFileSync, spawn } from "node:child_process";
 import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
-import { createServer } from "node:net";
 import { basename, join } from "node:path";
 import process from "node:process";
 import { tempDir } from "../../helpers/git.ts";
+import { freePort } from "../../helpers/ports.ts";
 import { size } from "../../helpers/size.ts";
 import { makeOrigin, type OriginOptions, type TestOrigin } from "./origin.ts";
 import { until } from "./scenario.ts";
@@ -28,18 +28,6 @@ export interface WebServer {
   /** A line for each request: path, status, and how its bodies were encoded. */
   requests(): string;
   stop(): void;
-}
-
-/** A loopback port that was free a moment ago. */
-export function freePort(): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const server = createServer();
-    server.on("error", reject);
-    server.listen(0, "127.0.0.1", () => {
-      const { port } = server.address() as { port: number };
-      server.close(() => resolve(port));
-    });
-  });
 }
 
 /** A CA, and a certificate for 127.0.0.1 and localhost signed by it. */

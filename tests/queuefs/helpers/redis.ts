@@ -2,10 +2,11 @@
 import { type ChildProcess, spawn, spawnSync } from "node:child_process";
 import { Buffer } from "node:buffer";
 import { mkdirSync, writeFileSync } from "node:fs";
-import { connect, createServer } from "node:net";
+import { connect } from "node:net";
 import { join } from "node:path";
 import process from "node:process";
 import { tempDir } from "../../helpers/git.ts";
+import { freePort } from "../../helpers/ports.ts";
 
 /** Debian's Redis, unless REDIS_SERVER gives the path of another Redis or of Valkey. */
 const SERVER = process.env.REDIS_SERVER ?? "redis-server";
@@ -25,22 +26,6 @@ export interface RedisServer {
   /** Starts it again on the same port with the same data. */
   start(): Promise<void>;
   pid(): number;
-}
-
-/** A port that was free a moment ago, with the one 10,000 above it (a cluster's bus). */
-export async function freePort(): Promise<number> {
-  for (;;) {
-    const port = await tryPort(20_000 + Math.floor(Math.random() * 30_000));
-    if (port !== null && await tryPort(port + 10_000) !== null) return port;
-  }
-}
-
-function tryPort(port: number): Promise<number | null> {
-  return new Promise((resolve) => {
-    const server = createServer();
-    server.once("error", () => resolve(null));
-    server.listen(port, "127.0.0.1", () => server.close(() => resolve(port)));
-  });
 }
 
 export interface ServerOptions {
