@@ -58,6 +58,16 @@ test("a bit that only the index has stops a commit, and otherwise the file's mod
     assert.equal(mode(), "100755");
   }));
 
+test("the executable base of a conflict is no staged bit", () =>
+  withWorld(async ({ ada, ben, origin }) => {
+    await ada("echo 0 > run; chmod +x run; git add run; git commit -qm Start; git push");
+    await ben("git pull -q; rm run; echo ben > run; agentq submit -m Ben");
+    await ada("rm run; echo ada > run; agentq submit -m Ada", 1);
+    await ada("echo both > run; agentq submit");
+    assert.match(git(origin, "ls-tree", "main", "run"), /^100644 /);
+    assert.equal(git(origin, "show", "main:run"), "both");
+  }));
+
 test("a file that lost its ignore rule stays local until it changes, and then stops a commit", () =>
   withWorld(async ({ ada, ben, origin }) => {
     await ben("echo lib >> .gitignore; save Start; git push");
