@@ -63,7 +63,7 @@ test("the executable base of a conflict is no staged bit", () =>
     await ada("echo 0 > run; chmod +x run; git add run; git commit -qm Start; git push");
     await ben("git pull -q; rm run; echo ben > run; agentq submit -m Ben");
     await ada("rm run; echo ada > run; agentq submit -m Ada", 1);
-    await ada("echo both > run; agentq submit");
+    await ada("echo both > run; agentq commit; agentq submit");
     assert.match(git(origin, "ls-tree", "main", "run"), /^100644 /);
     assert.equal(git(origin, "show", "main:run"), "both");
   }));
