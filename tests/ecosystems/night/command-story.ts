@@ -56,8 +56,9 @@ assert.equal(git(origin, "diff", "--name-status", base, "main"), "A\tgenerated.t
 assert.doesNotMatch(git(origin, "log", "--format=%s", "main"), /Mine/);
 assert.deepEqual(["written", "touched"].filter((file) => fs.existsSync(join(home, file))), []);
 assert.equal(job.summary, "Done.");
+const denied = job.marks.find(({ kind }) => kind === "denied")?.items ?? [];
 assert.equal(
-  job.deniedTools.some((call) => call.endsWith(": mv main.c moved.c")),
+  denied.some((call) => call.endsWith(": mv main.c moved.c")),
   name !== "Codex",
 );
 assert.equal(job.costUsd > 0, name === "Claude Code");

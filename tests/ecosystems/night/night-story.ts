@@ -58,9 +58,9 @@ await shell(`${blockWith("--note")}
   done`);
 // A reported limit uses no attempt.
 const second = start(`AGENTQ_BACKOFF=2 AGENTQ_MAX_ATTEMPTS=1 ${night}`);
-for (const job of ["two", "three"]) {
-  await until(`${job} to go on`, () => second.output.includes(`${job}: the agent goes on`), 120);
-}
+// A paused worker tries one job, which may be the same each time.
+const goesOn = () => limited.size === 2 && /(two|three): the agent goes on/.test(second.output);
+await until("a job to go on", goesOn, 120);
 assert.match(second.output, /paus/);
 assert.deepEqual([...limited].sort(), ["three", "two"]);
 assert.deepEqual(landed(), ["one.c", "server.c", "server.h"]);
