@@ -10,7 +10,7 @@ import {
   WORKING_COPY_DOCUMENTS,
 } from "../src/landing/client/commands/schemas.ts";
 import { mergeDocument } from "../src/merge/merge-pair.ts";
-import { runDocument } from "../src/run/show/schema.ts";
+import { runDocument } from "../src/run/rules/document.ts";
 import { withDescriptions } from "./fields/mod.ts";
 import type { JsonSchema } from "./fields/paths.ts";
 import { hookDocument } from "./hook/schema.ts";

@@ -4,7 +4,7 @@ import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
 import { STATE_WORDS } from "../../src/run/rules/state-words.ts";
 import type { Action } from "../../src/run/show/actions.ts";
-import { byUrgency } from "../../src/run/show/marks.ts";
+import { byUrgency } from "../../src/run/rules/marks.ts";
 import { shortReason } from "../commands/queue/common.ts";
 import { escapeLine } from "./escape.ts";
 import { describeCounts, describeMark, describeMarks, namerOf } from "./run.ts";

@@ -12,28 +12,28 @@ import type { QueueBackend } from "../queuefs/contract.ts";
 import { checkQueueList } from "../queuefs/names.ts";
 import { startWorker, type Worker } from "../queuefs/worker.ts";
 import { type Agent, chooseAdapter } from "./agent/choice.ts";
-import { openCache } from "./clone/cache.ts";
+import { openCache } from "./base/cache.ts";
 import { cleanUp } from "./clone/cleanup.ts";
-import { clientIn, SILENT, sourceOf } from "./clone/source.ts";
-import { enqueueList } from "./list/plan.ts";
-import type { RunDocument } from "./show/schema.ts";
+import { clientIn, SILENT, sourceOf } from "./base/source.ts";
+import { enqueueList } from "./list/enqueue.ts";
+import type { RunDocument } from "./rules/document.ts";
 import { summarize } from "./show/summary.ts";
 import { checkedBranch } from "./worker/checked-branch.ts";
 import { createHandler } from "./worker/handler.ts";
-import { nightBefore } from "./worker/limits.ts";
+import { nightBefore } from "./job/limits.ts";
 import { keptSlots } from "./worker/old-slots.ts";
-import { checkRun, type RunOptions } from "./worker/options.ts";
-import { labelOf, nameOf } from "./worker/records.ts";
-import { messagesOf, type Queues, recordsOf, type Run } from "./worker/run.ts";
-import { createStarts } from "./worker/starts.ts";
+import { checkRun, type RunOptions } from "./base/options.ts";
+import { labelOf, nameOf } from "./base/records.ts";
+import { messagesOf, type Queues, recordsOf, type Run } from "./base/run.ts";
+import { createStarts } from "./base/starts.ts";
 import { closeVanished } from "./worker/vanished.ts";
-import { createWaiting } from "./worker/waiting.ts";
+import { createWaiting } from "./base/waiting.ts";
 
 export type { Agent } from "./agent/choice.ts";
 export type { NamedAgent } from "./agent/programs/mod.ts";
-export type { JobReport, RunDocument } from "./show/schema.ts";
+export type { JobReport, RunDocument } from "./rules/document.ts";
 export { runStatus, type RunStatusOptions } from "./show/status.ts";
-export type { RunEvent, RunOptions } from "./worker/options.ts";
+export type { RunEvent, RunOptions } from "./base/options.ts";
 
 /**
  * Runs the program `agent` on each job of the queues, and lands its edits, as `agentq run` does.

@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import { test } from "node:test";
 import { setTimeout } from "node:timers/promises";
 import { openBackend } from "../../src/queuefs/open.ts";
-import { dependenciesOf } from "../../src/run/job/after-lines.ts";
+import { dependenciesOf } from "../../src/run/rules/after-lines.ts";
 import { readDependencies } from "../../src/run/job/parents.ts";
-import { readJob } from "../../src/run/job/job-text.ts";
+import { readJob } from "../../src/run/base/job-text.ts";
 
 const isKnown = (id: string) => Promise.resolve(["db", "api", "v1.2"].includes(id));
 

@@ -4,7 +4,7 @@ import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 import { test } from "node:test";
 import { withoutSkipMarkers } from "../../src/landing/integrate/skip-ci.ts";
-import { withoutOrders } from "../../src/run/job/job-text.ts";
+import { withoutOrders } from "../../src/run/base/job-text.ts";
 
 const SCRIPT = join(import.meta.dirname, "../../examples/slow-suite/plain-text.sh");
 

@@ -4,7 +4,7 @@ import { Buffer } from "node:buffer";
 import process from "node:process";
 import { test } from "node:test";
 import fc from "fast-check";
-import { dependenciesOf } from "../../src/run/job/after-lines.ts";
+import { dependenciesOf } from "../../src/run/rules/after-lines.ts";
 import { MAX_LIST_BYTES, readList } from "../../src/run/list/read.ts";
 import { isPortableSegment } from "../../src/store/names.ts";
 import { size } from "../helpers/size.ts";

@@ -5,10 +5,10 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { withNote } from "../../src/queuefs/note.ts";
-import { takeBlockedText } from "../../src/run/agent/blocked.ts";
+import { takeBlockedText } from "../../src/run/agent/answers.ts";
 import { afterRefusal, promptOf } from "../../src/run/agent/prompt.ts";
-import { digestOf } from "../../src/run/job/job-text.ts";
-import { lastWordsIn, logPathOf, openLog, pruneLogs } from "../../src/run/agent/logs.ts";
+import { digestOf } from "../../src/run/base/job-text.ts";
+import { lastWordsIn, logPathOf, openLog, pruneLogs } from "../../src/run/base/logs.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
 const MIB = 1024 * 1024;

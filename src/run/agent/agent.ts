@@ -20,16 +20,16 @@ import {
 import type { HandlerContext } from "../../queuefs/worker/types.ts";
 import { secretsIn } from "../../secrets/known-secrets.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
-import { withoutOrders } from "../job/job-text.ts";
+import { withoutOrders } from "../base/job-text.ts";
 import type { Outcome, Report } from "../rules/events.ts";
-import { blockedWith, takeBlockedText, takeText } from "./blocked.ts";
+import { blockedWith, takeBlockedText, takeText } from "./answers.ts";
 import { activationIn } from "./environment.ts";
 import { inClone, MESSAGE_FILE } from "../clone/clones.ts";
-import { logPathOf, openLog } from "./logs.ts";
-import { endProcesses, leftoversIn, MARK } from "./processes.ts";
-import type { JobRecord } from "../worker/records.ts";
-import type { Run } from "../worker/run.ts";
-import type { Source } from "../clone/source.ts";
+import { logPathOf, openLog } from "../base/logs.ts";
+import { endProcesses, leftoversIn, MARK } from "../clone/processes.ts";
+import type { JobRecord } from "../base/records.ts";
+import type { Run } from "../base/run.ts";
+import type { Source } from "../base/source.ts";
 
 const MAX_SHOWN = 8000;
 

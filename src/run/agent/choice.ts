@@ -3,8 +3,8 @@ import { AgentqError } from "../../errors.ts";
 import { absolutePath } from "../../platform/fs/directory.ts";
 import { commandHandler, type CommandHandlerOptions } from "../../queuefs/command-handler.ts";
 import { quoted } from "../../queuefs/names.ts";
-import type { RunOptions } from "../worker/options.ts";
-import { type Adapter, plainCommand } from "./adapter.ts";
+import type { RunOptions } from "../base/options.ts";
+import { type Adapter, plainCommand } from "../base/adapter.ts";
 import { type NamedAgent, namedProgram, PROGRAMS } from "./programs/mod.ts";
 
 /** The words of a plain command, or a program that agentq knows. */

@@ -10,9 +10,9 @@ import { hasUnstagedWork, USUAL_FOLDERS } from "../../landing/client/commands/wa
 import { installHere } from "../../landing/client/commands/warm/install-here.ts";
 import { branchConfigAt } from "../../landing/settings/branch-config.ts";
 import { failureReason, PauseRequest } from "../../queuefs/worker/reason.ts";
-import { endProcesses, MARK } from "./processes.ts";
-import type { JobRecord } from "../worker/records.ts";
-import type { Run } from "../worker/run.ts";
+import { endProcesses, MARK } from "../clone/processes.ts";
+import type { JobRecord } from "../base/records.ts";
+import type { Run } from "../base/run.ts";
 
 /** A job's clone runs the caller's hooks, so the project's installers need add none. */
 const NO_HOOKS = { HUSKY: "0", SKIP_INSTALL_SIMPLE_GIT_HOOKS: "1" };

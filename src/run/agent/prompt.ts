@@ -6,8 +6,7 @@ import {
 } from "../../landing/client/commands/presentation.ts";
 import type { ResultDocument, TaskDocument } from "../../landing/client/commands/schemas.ts";
 import { isJson } from "../../queuefs/note.ts";
-import { BLOCKED_FILE } from "./blocked.ts";
-import { MESSAGE_FILE, PATCH_FILE } from "../clone/clones.ts";
+import { BLOCKED_FILE, MESSAGE_FILE, PATCH_FILE } from "../clone/clones.ts";
 import type { Outcome, Stop } from "../rules/events.ts";
 import type { Job } from "../rules/fold.ts";
 

@@ -1,12 +1,12 @@
 /** Removes the clones and records that nobody needs. */
 import { quietly } from "../../platform/quietly.ts";
-import { KEPT_MS, pruneLogs } from "../agent/logs.ts";
+import { KEPT_MS, pruneLogs } from "../base/logs.ts";
 import { clonesOf } from "../rules/fold.ts";
 import { isLanded } from "../rules/view.ts";
-import { amend, isUnanswered, listRecords, recordsIn } from "../worker/records.ts";
+import { amend, isUnanswered, listRecords, recordsIn } from "../base/records.ts";
 import { listClones } from "./clones.ts";
 import { savePatch } from "./patch.ts";
-import type { Source } from "./source.ts";
+import type { Source } from "../base/source.ts";
 import { removeIfFree } from "./workplace.ts";
 
 /** A broken agent fails every job, so of the jobs that have used all attempts only the last few keep their clones. */

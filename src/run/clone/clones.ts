@@ -18,12 +18,11 @@ import { branchConfigAt } from "../../landing/settings/branch-config.ts";
 import { attempt } from "../../errors.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { randomBytes } from "../../platform/hash.ts";
-import { BLOCKED_FILE } from "../agent/blocked.ts";
-import type { Cache } from "./cache.ts";
-import { claimantOf } from "../job/claims.ts";
-import type { Stamped } from "../job/ownership.ts";
+import type { Cache } from "../base/cache.ts";
+import { claimantOf } from "../base/claims.ts";
+import type { Stamped } from "../base/ownership.ts";
 import { hooksOfRun, writeHooks } from "./hooks.ts";
-import { clientIn, configText, type Place, type Source } from "./source.ts";
+import { clientIn, configText, type Place, type Source } from "../base/source.ts";
 
 const INCLUDED_FILE = "agentq-run.config";
 
@@ -43,6 +42,9 @@ const cloneIn = (source: Source, name: string): string => join(clonesOf(source),
 /** No path is used twice, so nothing that an earlier attempt has left can reach the clone. */
 export const newClonePath = (source: Source, id: string): string =>
   cloneIn(source, `${nameOf(id)}-${randomBytes(4).toString("hex")}`);
+
+/** See agent/answers.ts. */
+export const BLOCKED_FILE = ".agentq-blocked";
 
 /** See patch.ts. */
 export const PATCH_FILE = ".agentq-earlier.patch";

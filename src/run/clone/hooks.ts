@@ -11,8 +11,8 @@ import { hasHookFile } from "../../git/transport/file/hook-files.ts";
 import { checksSubmits } from "../../landing/setup/init/hook/place.ts";
 import { findShell } from "../../platform/process/shell.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
-import { addingTrailers, type Stamped } from "../job/ownership.ts";
-import type { Source } from "./source.ts";
+import { addingTrailers, type Stamped } from "../base/ownership.ts";
+import type { Source } from "../base/source.ts";
 
 /** The events for which a project's setup may install a hook while the job runs. */
 const EVENTS = [

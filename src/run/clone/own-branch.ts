@@ -5,7 +5,7 @@ import { isAgentqError } from "../../errors.ts";
 import { setSymbolicRef, updateRef } from "../../git/refs/ref-update.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { inClone, ownBranchOf } from "./clones.ts";
-import { configText } from "./source.ts";
+import { configText } from "../base/source.ts";
 
 const HEADS = "refs/heads/";
 

@@ -17,8 +17,8 @@ import { diffFiles } from "../../landing/clone/working-copy/diff.ts";
 import type { Content } from "../../landing/clone/working-copy/file-diff.ts";
 import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { openWorkingCopy } from "../../landing/clone/working-copy/state.ts";
-import { logPathOf } from "../agent/logs.ts";
-import type { JobRecord } from "../worker/records.ts";
+import { logPathOf } from "../base/logs.ts";
+import type { JobRecord } from "../base/records.ts";
 import { inClone, PATCH_FILE } from "./clones.ts";
 
 /** A file whose change is larger is left out. */

@@ -18,10 +18,10 @@ import type { NewEvent } from "../rules/events.ts";
 import { clonesOf, fold } from "../rules/fold.ts";
 import { endOfStart } from "./edits.ts";
 import { offerPatch } from "./patch.ts";
-import { endProcesses } from "../agent/processes.ts";
-import type { HeldRecord } from "../worker/records.ts";
-import type { Run } from "../worker/run.ts";
-import { clientIn, type UseClient } from "./source.ts";
+import { endProcesses } from "./processes.ts";
+import type { HeldRecord } from "../base/records.ts";
+import type { Run } from "../base/run.ts";
+import { clientIn, type UseClient } from "../base/source.ts";
 
 export interface Workplace {
   /** Calls a client in the job's clone, which must exist. */

@@ -5,16 +5,16 @@ import type { Job as Message } from "../../queuefs/contract.ts";
 import { withoutNotes } from "../../queuefs/note.ts";
 import { PermanentFailure } from "../../queuefs/worker/reason.ts";
 import type { HandlerContext } from "../../queuefs/worker/types.ts";
-import { clientIn } from "../clone/source.ts";
+import { clientIn } from "../base/source.ts";
 import { openWorkplace, type Workplace } from "../clone/workplace.ts";
 import { hasLanded, newestTicket } from "../rules/task.ts";
-import type { RunEvent } from "../worker/options.ts";
-import type { HeldRecord } from "../worker/records.ts";
-import type { Run } from "../worker/run.ts";
-import type { Reservation } from "../worker/starts.ts";
-import { holdsClaim, renewClaim } from "./claims.ts";
-import { type Landing, taskOrNull } from "./landing.ts";
-import { isOwnTask, isTaskOfTitle } from "./ownership.ts";
+import type { RunEvent } from "../base/options.ts";
+import type { HeldRecord } from "../base/records.ts";
+import type { Run } from "../base/run.ts";
+import type { Reservation } from "../base/starts.ts";
+import { holdsClaim, renewClaim } from "../base/claims.ts";
+import { type Landing, taskOrNull } from "../base/landing.ts";
+import { isOwnTask, isTaskOfTitle } from "../base/ownership.ts";
 
 export interface Delivery {
   readonly run: Run;

@@ -1,7 +1,7 @@
 /** The ways in which a delivery closes its job. */
 import { spell } from "../../advice/spell.ts";
 import { PermanentFailure, withSummary } from "../../queuefs/worker/reason.ts";
-import { noteChanges } from "../clone/changes.ts";
+import { noteChanges } from "./changes.ts";
 import { cleanUp } from "../clone/cleanup.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { workBeyondTask } from "../clone/stray-work.ts";

@@ -2,14 +2,14 @@
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { withoutNotes } from "../../queuefs/note.ts";
-import { saveText } from "../agent/logs.ts";
+import { saveText } from "../base/logs.ts";
 import { takeHookWarnings } from "../clone/hooks.ts";
-import { FROM_LIST } from "../list/plan.ts";
+import { FROM_LIST } from "../list/enqueue.ts";
 import { decide, defer, type Exit, type Facts, giveUp, progressOf } from "../rules/decide.ts";
 import { newestTicket } from "../rules/task.ts";
-import { excuseFor, limitsOf } from "../worker/limits.ts";
+import { excuseFor, limitsOf } from "./limits.ts";
 import type { Delivery } from "./delivery.ts";
-import { readJob } from "./job-text.ts";
+import { readJob } from "../base/job-text.ts";
 import { readDependencies, readParents, retryFollowers } from "./parents.ts";
 import { begin, repair, requeue, wait } from "./rounds.ts";
 import { recover, start } from "./start.ts";

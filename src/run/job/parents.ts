@@ -2,9 +2,9 @@
 import { isAgentqError } from "../../errors.ts";
 import { systemClock } from "../../platform/clock.ts";
 import { comesAfter, type Parent } from "../rules/decide.ts";
-import { lettersOf, messagesOf, type Queues } from "../worker/run.ts";
-import { type Dependencies, dependenciesOf } from "./after-lines.ts";
-import { type Landing, taskOrNull } from "./landing.ts";
+import { lettersOf, messagesOf, type Queues } from "../base/run.ts";
+import { type Dependencies, dependenciesOf } from "../rules/after-lines.ts";
+import { type Landing, taskOrNull } from "../base/landing.ts";
 
 const MAX_ID = 200;
 /** A script may enqueue a job this long before those that it comes after. */

@@ -8,7 +8,7 @@ import { afterRefusal } from "../agent/prompt.ts";
 import { inClone } from "../clone/clones.ts";
 import type { Round } from "../rules/events.ts";
 import { isInConflict, newestTicket } from "../rules/task.ts";
-import type { CheckOptions } from "../worker/options.ts";
+import type { CheckOptions } from "../base/options.ts";
 import type { Delivery } from "./delivery.ts";
 import { REASONS } from "./withdrawal.ts";
 

@@ -11,9 +11,9 @@ import { endOfStart, removeGitLocks, workIn } from "../clone/edits.ts";
 import type { Workplace } from "../clone/workplace.ts";
 import { attemptOf, type Facts } from "../rules/decide.ts";
 import { isFresh } from "../rules/fold.ts";
-import { noteStart } from "../worker/limits.ts";
-import type { JobRecord } from "../worker/records.ts";
-import { RENEWAL_MS } from "./claims.ts";
+import { noteStart } from "./limits.ts";
+import type { JobRecord } from "../base/records.ts";
+import { RENEWAL_MS } from "../base/claims.ts";
 import type { Delivery } from "./delivery.ts";
 
 /** The agent's processes have ended, because the delivery has entered the clone. */

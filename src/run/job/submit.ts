@@ -12,9 +12,9 @@ import { keptAfterScrub } from "../clone/scrubbed.ts";
 import { workOutsideHead } from "../clone/stray-work.ts";
 import { NO_CHANGE, type Stop } from "../rules/events.ts";
 import { newestTicket } from "../rules/task.ts";
-import { isFault } from "../worker/faults.ts";
+import { isFault } from "../base/faults.ts";
 import type { Delivery } from "./delivery.ts";
-import { withTrailers } from "./ownership.ts";
+import { withTrailers } from "../base/ownership.ts";
 
 type Task = TaskStatusDocument | null;
 type Objection = Omit<Stop, "command">;

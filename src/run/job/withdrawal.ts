@@ -3,9 +3,9 @@ import type { TaskStatusDocument } from "../../landing/client/commands/presentat
 import { CHANGES_REQUESTED } from "../../landing/queue/chain/decision-text.ts";
 import { forgetSubmissions } from "../clone/workplace.ts";
 import { hasLanded, isQueued, landsByItself } from "../rules/task.ts";
-import type { JobRecord } from "../worker/records.ts";
-import { type Landing, taskOrNull } from "./landing.ts";
-import { isOwnTask } from "./ownership.ts";
+import type { JobRecord } from "../base/records.ts";
+import { type Landing, taskOrNull } from "../base/landing.ts";
+import { isOwnTask } from "../base/ownership.ts";
 
 /** The task of a dead letter stays open, so that a retry or a person can repair it. */
 export const REASONS = {

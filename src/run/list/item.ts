@@ -1,7 +1,7 @@
 /** What the readers of each format share. */
 import { stripVTControlCharacters } from "node:util";
 import { AgentqError } from "../../errors.ts";
-import { afterLines } from "../job/after-lines.ts";
+import { afterLines } from "../rules/after-lines.ts";
 
 export interface Item {
   readonly line: number;

@@ -1,7 +1,7 @@
 /** The commands with which a job's owner undoes or answers it. Each names the job by its id. */
 import { spell } from "../../advice/spell.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
-import type { JobReport } from "./schema.ts";
+import type { JobReport } from "../rules/document.ts";
 
 export interface Action {
   readonly words: string;

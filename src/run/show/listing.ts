@@ -3,11 +3,11 @@ import type { TaskStatusDocument } from "../../landing/client/commands/presentat
 import type { DeadLetter } from "../../queuefs/contract.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
 import { isFree } from "../clone/clones.ts";
-import { type Landing, taskOrNull } from "../job/landing.ts";
-import { isOwnTask, isTaskOfTitle } from "../job/ownership.ts";
+import { type Landing, taskOrNull } from "../base/landing.ts";
+import { isOwnTask, isTaskOfTitle } from "../base/ownership.ts";
 import type { Place } from "../rules/view.ts";
-import { type JobName, type JobRecord, keyOf, nameOf } from "../worker/records.ts";
-import { lettersOf, messagesOf, type Queues } from "../worker/run.ts";
+import { type JobName, type JobRecord, keyOf, nameOf } from "../base/records.ts";
+import { lettersOf, messagesOf, type Queues } from "../base/run.ts";
 
 export interface Entry extends JobName {
   readonly token?: string | undefined;

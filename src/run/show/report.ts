@@ -1,13 +1,13 @@
 /** Builds the jobs of the document of `run`. */
 import fs from "node:fs";
 import { spell } from "../../advice/spell.ts";
-import { lastWordsIn, logPathOf } from "../agent/logs.ts";
-import { titleOfText } from "../job/job-text.ts";
+import { lastWordsIn, logPathOf } from "../base/logs.ts";
+import { titleOfText } from "../base/job-text.ts";
 import { NEW_JOB } from "../rules/fold.ts";
 import { viewOf } from "../rules/view.ts";
 import type { Entry } from "./listing.ts";
-import { marksOf } from "./marks.ts";
-import type { JobReport, RunDocument } from "./schema.ts";
+import { marksOf } from "../rules/marks.ts";
+import type { JobReport, RunDocument } from "../rules/document.ts";
 
 function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: number): JobReport {
   const { id, queue, place, record, letter, task } = entry;

@@ -11,13 +11,13 @@ import { groupBy } from "../../platform/group-by.ts";
 import { checkArgument } from "../../queuefs/arguments.ts";
 import type { QueueBackend } from "../../queuefs/contract.ts";
 import { checkQueueList, quoted } from "../../queuefs/names.ts";
-import { KEPT_MS } from "../agent/logs.ts";
-import { SILENT } from "../clone/source.ts";
-import { withLanding } from "../job/landing.ts";
-import { recordsOfQueues } from "../worker/records.ts";
+import { KEPT_MS } from "../base/logs.ts";
+import { SILENT } from "../base/source.ts";
+import { withLanding } from "../base/landing.ts";
+import { recordsOfQueues } from "../base/records.ts";
 import { addTasks, type Entry, listJobs } from "./listing.ts";
 import { documentOf, reportsOf } from "./report.ts";
-import type { RunDocument } from "./schema.ts";
+import type { RunDocument } from "../rules/document.ts";
 
 export interface RunStatusOptions extends Settings {
   /** Lists only the jobs with this id, or else those whose id begins so. */

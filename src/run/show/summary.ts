@@ -3,11 +3,11 @@ import { groupBy } from "../../platform/group-by.ts";
 import { quietly } from "../../platform/quietly.ts";
 import { hasLanded } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
-import { amend, keyOf, labelOf } from "../worker/records.ts";
-import { recordsOf, type Run } from "../worker/run.ts";
+import { amend, keyOf, labelOf } from "../base/records.ts";
+import { recordsOf, type Run } from "../base/run.ts";
 import { addTasks, type Entry, hasEnded, hasVanished, listJobs } from "./listing.ts";
 import { documentOf, reportsOf } from "./report.ts";
-import type { RunDocument } from "./schema.ts";
+import type { RunDocument } from "../rules/document.ts";
 
 function belongsTo({ seen, beganAt, options }: Run, entry: Entry): boolean {
   const { letter, record } = entry;

@@ -6,14 +6,14 @@ import type { ClientOptions } from "../../landing/client/call/options.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { systemClock } from "../../platform/clock.ts";
 import type { QueueBackend, UnackedMessage } from "../../queuefs/contract.ts";
-import { endProcesses, MARK } from "../agent/processes.ts";
+import { endProcesses, MARK } from "../clone/processes.ts";
 import { isFree } from "../clone/clones.ts";
-import { withLanding } from "../job/landing.ts";
+import { withLanding } from "../base/landing.ts";
 import { withdraw } from "../job/withdrawal.ts";
 import { NEW_JOB } from "../rules/fold.ts";
 import { hasLanded } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
-import { type JobRecord, nameOf, recordsOfQueues, reread, type Target } from "./records.ts";
+import { type JobRecord, nameOf, recordsOfQueues, reread, type Target } from "../base/records.ts";
 
 const POLL_MS = 50;
 const RETRY_MS = 2000;

@@ -6,17 +6,17 @@ import type { Job as Message } from "../../queuefs/contract.ts";
 import { Deferral, failureReason, isPermanent, PauseRequest } from "../../queuefs/worker/reason.ts";
 import { wasCancelled } from "../../queuefs/worker/renewal.ts";
 import type { Handler, HandlerContext } from "../../queuefs/worker/types.ts";
-import { pruneLogs } from "../agent/logs.ts";
+import { pruneLogs } from "../base/logs.ts";
 import { type Delivery, openDelivery, UsedId } from "../job/delivery.ts";
 import { acknowledge, closeCancelled, giveUp } from "../job/endings.ts";
-import { digestOf } from "../job/job-text.ts";
+import { digestOf } from "../base/job-text.ts";
 import { deliver } from "../job/loop.ts";
 import { type Exit, giveUp as failure } from "../rules/decide.ts";
-import { createFaults } from "./faults.ts";
-import { deferExcused } from "./limits.ts";
+import { createFaults } from "../base/faults.ts";
+import { deferExcused } from "../job/limits.ts";
 import { eventsInSlots, takeOverSlot } from "./old-slots.ts";
-import { type HeldRecord, holdRecord, type JobName, labelOf, nameOf } from "./records.ts";
-import type { Run } from "./run.ts";
+import { type HeldRecord, holdRecord, type JobName, labelOf, nameOf } from "../base/records.ts";
+import type { Run } from "../base/run.ts";
 
 /** Returns what the worker is to get, which is null for an acknowledgement. */
 async function perform(delivery: Delivery, exit: Exit): Promise<Error | null> {

@@ -10,8 +10,8 @@ import {
   workOfNote,
 } from "../../migrations/slots.ts";
 import { protectClone } from "../clone/clones.ts";
-import type { HeldRecord } from "./records.ts";
-import type { Source } from "../clone/source.ts";
+import type { HeldRecord } from "../base/records.ts";
+import type { Source } from "../base/source.ts";
 
 const slotsOf = ({ state, directory }: Source): string => join(state, "slots", basename(directory));
 

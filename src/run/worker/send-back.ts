@@ -5,12 +5,12 @@ import { readText } from "../../git/files.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
 import type { QueueBackend } from "../../queuefs/contract.ts";
 import { withNote } from "../../queuefs/note.ts";
-import { logPathOf } from "../agent/logs.ts";
-import { taskOrNull, withLanding } from "../job/landing.ts";
-import { isOwnTask } from "../job/ownership.ts";
+import { logPathOf } from "../base/logs.ts";
+import { taskOrNull, withLanding } from "../base/landing.ts";
+import { isOwnTask } from "../base/ownership.ts";
 import { retryFollowers } from "../job/parents.ts";
 import { hasLanded } from "../rules/task.ts";
-import { amend, recordsOfQueues } from "./records.ts";
+import { amend, recordsOfQueues } from "../base/records.ts";
 
 /**
  * Enqueues the job again, with a note. Returns false if this machine knows no such job that has landed.

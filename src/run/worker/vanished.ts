@@ -4,20 +4,20 @@ import { join } from "node:path";
 import { REASONS } from "../../landing/queue/chain/reasons.ts";
 import { quietly } from "../../platform/quietly.ts";
 import { failureReason } from "../../queuefs/worker/reason.ts";
-import { endProcesses } from "../agent/processes.ts";
+import { endProcesses } from "../clone/processes.ts";
 import { inClone, isFree } from "../clone/clones.ts";
 import { endOfStart } from "../clone/edits.ts";
 import { hasBeenAt } from "../clone/stray-work.ts";
 import { forgetSubmissions } from "../clone/workplace.ts";
-import { taskOrNull } from "../job/landing.ts";
-import { isOwnTask } from "../job/ownership.ts";
+import { taskOrNull } from "../base/landing.ts";
+import { isOwnTask } from "../base/ownership.ts";
 import { withdraw } from "../job/withdrawal.ts";
 import type { NewEvent } from "../rules/events.ts";
 import { landsByItself, type Task } from "../rules/task.ts";
 import { endingOf, type Letter } from "../rules/view.ts";
 import { listJobs } from "../show/listing.ts";
-import { amend, isUnanswered, type JobRecord } from "./records.ts";
-import { recordsOf, type Run } from "./run.ts";
+import { amend, isUnanswered, type JobRecord } from "../base/records.ts";
+import { recordsOf, type Run } from "../base/run.ts";
 
 /** Returns the job's own task. A ticket that somebody else has made or approved since is theirs to decide. */
 async function abandon({ landing, source }: Run, record: JobRecord): Promise<Task | null> {

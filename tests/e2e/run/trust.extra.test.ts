@@ -4,7 +4,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { DatabaseSync } from "node:sqlite";
 import { openOrigin } from "../../../mod.ts";
-import { renewClaim } from "../../../src/run/job/claims.ts";
+import { renewClaim } from "../../../src/run/base/claims.ts";
 import { commit, git, tempDir, write } from "../../helpers/git.ts";
 import { makeAgent, run, runJson } from "../harness/agent.ts";
 import { makeGate } from "../harness/faults.ts";

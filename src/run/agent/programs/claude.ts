@@ -1,6 +1,6 @@
 /** Claude Code. */
 import * as z from "zod/mini";
-import type { Start } from "../adapter.ts";
+import type { Start } from "../../base/adapter.ts";
 import type { Program, Reader, Transcript } from "./program.ts";
 import { readSettings, writePrivate } from "./settings.ts";
 

@@ -4,8 +4,8 @@ import { homedir } from "node:os";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { attempt } from "../../../errors.ts";
-import type { Environment, Start } from "../adapter.ts";
-import { tailOf } from "../logs.ts";
+import type { Environment, Start } from "../../base/adapter.ts";
+import { tailOf } from "../../base/logs.ts";
 import type { Program, Reader, Transcript, Verdict } from "./program.ts";
 
 const SESSION_TAIL_BYTES = 1024 * 1024;

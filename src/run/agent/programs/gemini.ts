@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { parse, stringify } from "smol-toml";
 import * as z from "zod/mini";
 import { excerpt } from "../../../queuefs/worker/reason.ts";
-import type { Environment, Start } from "../adapter.ts";
+import type { Environment, Start } from "../../base/adapter.ts";
 import type { Program, Reader, Transcript } from "./program.ts";
 import { readSettings, rulesIn, writePrivate } from "./settings.ts";
 

@@ -2,8 +2,8 @@
 import { AgentqError } from "../../../errors.ts";
 import { isFresh } from "../../rules/fold.ts";
 import type { Report } from "../../rules/events.ts";
-import type { Adapter, Start } from "../adapter.ts";
-import { blockedWith } from "../blocked.ts";
+import type { Adapter, Start } from "../../base/adapter.ts";
+import { blockedWith } from "../answers.ts";
 import { claude } from "./claude.ts";
 import { codex } from "./codex.ts";
 import { gemini } from "./gemini.ts";

@@ -1,5 +1,5 @@
 /** What a module in this folder knows about its agent program. */
-import type { Environment, Start } from "../adapter.ts";
+import type { Environment, Start } from "../../base/adapter.ts";
 
 /** How the program says that a start has ended. `cause` is in its own words. */
 export type Verdict =

@@ -4,7 +4,7 @@ import { attempt } from "../../../errors.ts";
 import { runCommand } from "../../../platform/process/process.ts";
 import { excerpt } from "../../../queuefs/worker/reason.ts";
 import type { Outcome, Report } from "../../rules/events.ts";
-import type { Session, Start } from "../adapter.ts";
+import type { Session, Start } from "../../base/adapter.ts";
 import type { Program, Transcript, Verdict } from "./program.ts";
 
 const MAX_LINE = 8 * 1024 * 1024;

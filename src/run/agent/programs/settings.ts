@@ -15,7 +15,7 @@ import { treePaths } from "../../../merge/tree-paths.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { inClone } from "../../clone/clones.ts";
 import { workIn } from "../../clone/edits.ts";
-import type { Start } from "../adapter.ts";
+import type { Start } from "../../base/adapter.ts";
 
 /** The program would skip a file without failing, and so run without its rules. */
 export class BrokenSettings extends Error {}

@@ -3,21 +3,15 @@ import { AgentqError } from "../../errors.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { formatDate } from "../../platform/format.ts";
 import { quoted } from "../../queuefs/names.ts";
-import { titleOfText } from "../job/job-text.ts";
-import type { Landing } from "../job/landing.ts";
-import { isTaskOfTitle } from "../job/ownership.ts";
+import { titleOfText } from "../base/job-text.ts";
+import type { Landing } from "../base/landing.ts";
+import { isTaskOfTitle } from "../base/ownership.ts";
 import { hasLanded } from "../rules/task.ts";
-import type { RunOptions } from "../worker/options.ts";
-import { lettersOf, messagesOf, recordsOf } from "../worker/run.ts";
+import type { RunOptions } from "../base/options.ts";
+import { lettersOf, type Listed, messagesOf, recordsOf } from "../base/run.ts";
 
 /** It ends the text of each job that a list has added. */
 export const FROM_LIST = "\n\n# agentq: This job is from a list.";
-
-export interface Listed {
-  readonly title: string;
-  /** The task that it had before this run. */
-  readonly task: TaskStatusDocument | undefined;
-}
 
 function takenId(id: string, title: string, other: string, where: string): AgentqError {
   return new AgentqError(

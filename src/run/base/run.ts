@@ -1,11 +1,11 @@
 /** What the jobs of one run share. */
 import type { ClientOptions } from "../../landing/client/call/options.ts";
+import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import type { DeadLetter, QueueBackend, UnackedMessage } from "../../queuefs/contract.ts";
-import type { Adapter } from "../agent/adapter.ts";
-import type { Cache } from "../clone/cache.ts";
-import type { Source } from "../clone/source.ts";
-import type { Landing } from "../job/landing.ts";
-import type { Listed } from "../list/plan.ts";
+import type { Adapter } from "./adapter.ts";
+import type { Cache } from "./cache.ts";
+import type { Source } from "./source.ts";
+import type { Landing } from "./landing.ts";
 import type { Start } from "../rules/limit.ts";
 import type { RunOptions } from "./options.ts";
 import { type JobName, type JobRecord, recordsIn, type Target } from "./records.ts";
@@ -15,6 +15,12 @@ import type { Waiting } from "./waiting.ts";
 export interface Queues {
   readonly backend: QueueBackend;
   readonly queues: readonly string[];
+}
+
+export interface Listed {
+  readonly title: string;
+  /** The task that it had before this run. */
+  readonly task: TaskStatusDocument | undefined;
 }
 
 export interface Run extends Queues {

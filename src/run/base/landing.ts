@@ -5,8 +5,8 @@ import { createContext, repositoryOpener } from "../../landing/client/call/conte
 import type { ClientOptions } from "../../landing/client/call/options.ts";
 import { createClient } from "../../landing/client/commands/mod.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
-import { SILENT, sourceOf, type UseClient } from "../clone/source.ts";
-import type { Target } from "../worker/records.ts";
+import { SILENT, sourceOf, type UseClient } from "./source.ts";
+import type { Target } from "./records.ts";
 
 export interface Landing {
   readonly use: UseClient;

@@ -12,7 +12,7 @@ import type { Settings } from "../../landing/client/call/context.ts";
 import type { CommandHandlerOptions } from "../../queuefs/command-handler.ts";
 import type { WorkerOptions } from "../../queuefs/worker.ts";
 import type { Client } from "../../landing/client/commands/mod.ts";
-import type { RunDocument } from "../show/schema.ts";
+import type { RunDocument } from "../rules/document.ts";
 
 /**
  * `list`: a job of the list was added or skipped. `step`: a job has reached a new step. `end`: the worker has let go of it. `output`: redacted lines of its agent.

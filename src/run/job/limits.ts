@@ -3,9 +3,9 @@ import { backoffMs } from "../../queuefs/backoff.ts";
 import { Deferral } from "../../queuefs/worker/reason.ts";
 import type { Exit, Facts } from "../rules/decide.ts";
 import { type Excuse, excuseOf, type Start, streakOf } from "../rules/limit.ts";
-import type { RunOptions } from "./options.ts";
-import { type JobRecord, keyOf, nameOf } from "./records.ts";
-import { messagesOf, type Run } from "./run.ts";
+import type { RunOptions } from "../base/options.ts";
+import { type JobRecord, keyOf, nameOf } from "../base/records.ts";
+import { messagesOf, type Run } from "../base/run.ts";
 
 /** The delay between a job's starts stops growing at this step of the backoff, which is 18 minutes by default. */
 const LAST_STEP = 4;

@@ -5,7 +5,7 @@ import { hash } from "../../platform/hash.ts";
 import { withoutNotes } from "../../queuefs/note.ts";
 import { PermanentFailure } from "../../queuefs/worker/reason.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
-import { afterLines, linesOf } from "./after-lines.ts";
+import { afterLines, linesOf } from "../rules/after-lines.ts";
 
 export interface JobText {
   readonly text: string;

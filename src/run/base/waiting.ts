@@ -4,7 +4,7 @@
  */
 import { systemClock } from "../../platform/clock.ts";
 import { Deferral } from "../../queuefs/worker/reason.ts";
-import type { Landing } from "../job/landing.ts";
+import type { Landing } from "./landing.ts";
 import type { Wait } from "../rules/decide.ts";
 import { isQueued, newestTicket, type Task } from "../rules/task.ts";
 import { type JobName, keyOf, labelOf, nameOf } from "./records.ts";

@@ -5,9 +5,8 @@ import { attempt } from "../../errors.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { readHead } from "../../queuefs/binary.ts";
 import { excerpt } from "../../queuefs/worker/reason.ts";
+import { BLOCKED_FILE } from "../clone/clones.ts";
 import type { Outcome } from "../rules/events.ts";
-
-export const BLOCKED_FILE = ".agentq-blocked";
 
 const MAX_BYTES = 64 * 1024;
 const MAX_WORDS = 1900;

@@ -1,8 +1,8 @@
 /** The `--json` document of `run`. */
 import * as z from "zod/mini";
-import { changesSchema } from "../rules/events.ts";
-import { type State, STATE_WORDS } from "../rules/state-words.ts";
-import { STAGES } from "../rules/view.ts";
+import { changesSchema } from "./events.ts";
+import { type State, STATE_WORDS } from "./state-words.ts";
+import { STAGES } from "./view.ts";
 import { type Mark, MARK_WORDS } from "./marks.ts";
 
 export const jobReport = z.object({

@@ -9,13 +9,13 @@ import { writingTo } from "../../platform/fs/durable.ts";
 import { failureReason } from "../../queuefs/worker/reason.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
 import { privateIn } from "../agent/agent.ts";
-import { logPathOf } from "../agent/logs.ts";
-import type { Delivery } from "../job/delivery.ts";
+import { logPathOf } from "../base/logs.ts";
+import type { Delivery } from "./delivery.ts";
 import type { Changes } from "../rules/events.ts";
 import type { Task } from "../rules/task.ts";
-import { isFault } from "../worker/faults.ts";
-import { inClone } from "./clones.ts";
-import { diffOfClone } from "./patch.ts";
+import { isFault } from "../base/faults.ts";
+import { inClone } from "../clone/clones.ts";
+import { diffOfClone } from "../clone/patch.ts";
 
 const MAX_FILES = 1000;
 const MAX_FILE_BYTES = 256 * 1024;

@@ -12,7 +12,7 @@ import { absolutePath } from "../../platform/fs/directory.ts";
 import { replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
 import { hash, randomBytes } from "../../platform/hash.ts";
 import type { Delivery, QueueBackend } from "../../queuefs/contract.ts";
-import { digestOf } from "../job/job-text.ts";
+import { digestOf } from "./job-text.ts";
 import { type Event, eventSchema, type NewEvent } from "../rules/events.ts";
 import { fold, type Job } from "../rules/fold.ts";
 import { isDeadLetter } from "../rules/view.ts";

@@ -1,5 +1,5 @@
 /** What deserves a look. A mark is a recorded fact, and refuses nothing. */
-import type { Job } from "../rules/fold.ts";
+import type { Job } from "./fold.ts";
 
 export const MARK_WORDS = {
   "after-failure": "changed only after a failed check",
