@@ -7,6 +7,7 @@ import { hash } from "../../platform/hash.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { secretsIn } from "../../secrets/known-secrets.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
+import type { ListSource } from "../rules/list-source.ts";
 import { checklistItems, hasBox } from "./checklist.ts";
 import { beginsLikeJson, issuesIn } from "./issues.ts";
 import { invalid, isAfterLine, type Item, lineAt, oneLine } from "./item.ts";
@@ -17,6 +18,10 @@ export interface ListedJob {
   readonly text: string;
   /** Where the job begins in the list, counted from 1. */
   readonly line: number;
+  /** The title without any Markdown marks, if that differs. Landings record its digest. */
+  readonly plainTitle?: string;
+  /** The other fields of a JSON item, as compact JSON. They may change while the job stays the same. */
+  readonly fields?: string;
 }
 
 export const MAX_LIST_BYTES: number = 32 * 1024 * 1024;
@@ -42,11 +47,16 @@ const MARKUP = /^(?:(?:#{1,6}|[-*+•>|]|\d+[.)]) |```|~~~|<!--|[[ ]*\{ ?"|[^\p{
  * @param name what messages call the list
  * @throws `list-invalid`
  */
-export function readList(content: Uint8Array | string, name: string): ListedJob[] {
+export function readList(
+  content: Uint8Array | string,
+  name: string,
+): ListedJob[] & { readonly source: ListSource } {
+  const decoded = decode(content, name);
+  const isJson = beginsLikeJson(decoded);
   const redact = redactorFor(secretsIn(process.env, [], []));
   const jobs = new Map<string, ListedJob>();
   const ticked = new Map<string, number>();
-  for (const item of itemsOf(decode(content, name), name)) {
+  for (const item of isJson ? issuesIn(decoded, name) : itemsOf(decoded, name)) {
     const { line, title } = item;
     if (item.isTicked) {
       ticked.set(idOf(item), line);
@@ -77,7 +87,9 @@ export function readList(content: Uint8Array | string, name: string): ListedJob[
   // The open one would be skipped as landed.
   const twin = [...jobs.values()].find(({ id }) => ticked.has(id));
   if (twin !== undefined) throw repeated(name, twin, ticked.get(twin.id)!);
-  return [...jobs.values()];
+  const source: ListSource = { name, text: isJson ? null : decoded, closed: [...ticked.keys()] };
+  const list = Object.assign([...jobs.values()], { source });
+  return Object.defineProperty(list, "source", { enumerable: false });
 }
 
 const repeated = (
@@ -113,7 +125,6 @@ function decode(content: Uint8Array | string, name: string): string {
 }
 
 function itemsOf(text: string, name: string): Iterable<Item> {
-  if (beginsLikeJson(text)) return issuesIn(text, name);
   const lines = text.trimEnd().split("\n", MAX_LINES + 1);
   if (lines.length > MAX_LINES) {
     throw invalid(name, lines.length, `is beyond the limit of ${MAX_LINES} lines`, SPLIT);

@@ -1,0 +1,10 @@
+/** What a list says besides its open jobs. */
+
+export interface ListSource {
+  /** What messages call the list. */
+  readonly name: string;
+  /** The decoded text of a Markdown or plain list. Null for JSON. */
+  readonly text: string | null;
+  /** The ids of its ticked or closed items. */
+  readonly closed: readonly string[];
+}
