@@ -3,7 +3,6 @@ import { Buffer } from "node:buffer";
 import { createReadStream, existsSync } from "node:fs";
 import process from "node:process";
 import { AgentqError } from "../../src/errors.ts";
-import { shellWord } from "../../src/platform/process/shell-word.ts";
 import {
   type Agent,
   type JobReport,
@@ -13,7 +12,7 @@ import {
   type RunOptions,
   runStatus,
 } from "../../src/run/mod.ts";
-import { actionsOf, retryCommand } from "../../src/run/show/actions.ts";
+import { actionsOf, commandOf } from "../../src/run/show/actions.ts";
 import { inputChunks } from "../args/input.ts";
 import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
@@ -133,14 +132,7 @@ async function showStatus(
 /** Only the command line knows how its user names the backend. */
 function withCommands(context: Context, flags: Flags, jobs: readonly JobReport[]): JobReport[] {
   const { where } = placeOf(context, flags);
-  return jobs.map((job) => ({ ...job, command: job.command ?? queueCommand(job, where) }));
-}
-
-function queueCommand(job: JobReport, where: string): string | null {
-  if (job.outcome === "unfinished") return `agentq queue messages ${shellWord(job.queue)}${where}`;
-  return job.outcome === "dead-letter"
-    ? retryCommand(job, where, job.blocked ? "ANSWER" : "")
-    : null;
+  return jobs.map((job) => ({ ...job, command: commandOf(job, where) }));
 }
 
 /** Prints each new step of a job. A terminal also gets a line with the counts. */

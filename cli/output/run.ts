@@ -2,10 +2,9 @@
 import { formatDate, formatUsd } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
 import type { JobReport } from "../../src/run/mod.ts";
-import { STATE_WORDS } from "../../src/run/rules/state-words.ts";
+import { describeStates, STATE_WORDS } from "../../src/run/rules/state-words.ts";
 import { type Mark, MARK_WORDS } from "../../src/run/rules/marks.ts";
 import { shortReason } from "../commands/queue/common.ts";
-import { describeStates } from "./job-states.ts";
 import { escapeLine } from "./escape.ts";
 
 function describeJob(job: JobReport, name: string): string[] {

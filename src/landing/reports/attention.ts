@@ -3,7 +3,7 @@ import { spell } from "../../advice/spell.ts";
 import { formatDuration } from "../../platform/format.ts";
 import { describeAsked } from "./activity.ts";
 import { type Markup, markup } from "./html.ts";
-import { type JobRow, needsPerson } from "./jobs.ts";
+import type { Jobs } from "./jobs.ts";
 import type { OpenResult } from "./open-tasks.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
 import { describeProcess } from "../queue/chain/process-name.ts";
@@ -17,13 +17,13 @@ export interface Attention {
   readonly branchFailure?: StatusDocument["branchFailure"];
   readonly paused?: StatusDocument["paused"];
   readonly bypassed?: Bypassed | undefined;
-  readonly jobs?: readonly JobRow[];
+  readonly jobs?: Pick<Jobs, "needsPerson" | "section"> | null;
 }
 
 const needsApproval = ({ status }: OpenResult): boolean => status.needs === "approval";
 
 export function attentionSection(
-  { open = [], branchFailure, paused, bypassed, jobs = [] }: Attention,
+  { open = [], branchFailure, paused, bypassed, jobs }: Attention,
   now: number,
 ): Markup {
   const parts = [
@@ -33,7 +33,7 @@ export function attentionSection(
     taskSection("open", "Refused and not repaired", open.filter((one) => !needsApproval(one)), now),
     bypassed && bypassedSection(bypassed),
   ].filter((part) => !!part);
-  const calm = !jobs.some(needsPerson) &&
+  const calm = !jobs?.needsPerson &&
     markup`<p class="section dim">Nothing here needs a person.</p>`;
   return markup`<div id="attention">${parts.length > 0 ? parts : calm}</div>`;
 }

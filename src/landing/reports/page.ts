@@ -8,7 +8,6 @@ import { type Attention, attentionSection } from "./attention.ts";
 import { summarySection } from "./costs/section.ts";
 import { formatTime, Markup, markup, percent } from "./html.ts";
 import { sizeOf } from "./fit.ts";
-import { nightSection } from "./night.ts";
 import { shownRate } from "./rate.ts";
 import type { Bypassed, StatsDocument } from "./schemas.ts";
 import { type Row, timeline } from "./timeline.ts";
@@ -144,7 +143,7 @@ ${rows.length === 0 && markup`<p>Nothing has been submitted to this queue yet.</
 ${unlisted > 0 && markup`<p class="dim">${unlisted} newer waiting tickets are not shown.</p>`}
 ${timeline(rows)}</html>
 `;
-  const night = nightSection(attention.jobs ?? [], MAX_PAGE_BYTES - sizeOf(head) - sizeOf(queue));
+  const night = attention.jobs?.section(MAX_PAGE_BYTES - sizeOf(head) - sizeOf(queue)) ?? null;
   return markup`${head}${night}${queue}`.source;
 }
 

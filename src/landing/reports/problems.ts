@@ -7,7 +7,7 @@ import type { TaskStatusDocument } from "../clone/tasks/ledger/schema.ts";
 import { describeProcess } from "../queue/chain/process-name.ts";
 import { taskOrTicketName } from "../queue/chain/task-names.ts";
 import { describeAsked } from "./activity.ts";
-import type { JobRow } from "./jobs.ts";
+import type { ProblemJob } from "./jobs.ts";
 import type { Problem } from "./problem-schema.ts";
 import type { QueueStatus } from "./schemas.ts";
 
@@ -19,7 +19,7 @@ export interface Findings {
   /** Those that a command needs to name a task of this queue. */
   readonly flags: Flags;
   /** Those of `agentq run` on this machine. */
-  readonly jobs?: readonly JobRow[] | null;
+  readonly jobs?: readonly ProblemJob[] | null;
 }
 
 /** The hint is a sentence that has the command in it. */
@@ -227,10 +227,7 @@ function* ownTaskProblems({ tasks = [], branch }: QueueStatus): Generator<Draft>
 const MAX_JOB_REASON = 300;
 
 function* jobProblems({ jobs }: Findings): Generator<Draft> {
-  for (
-    const { id, queue, title, state, hasFailed, isHeldUp, task, reason, command } of jobs ?? []
-  ) {
-    if (!hasFailed && !isHeldUp) continue;
+  for (const { id, queue, title, state, hasFailed, task, reason, command } of jobs ?? []) {
     const why = (reason ?? "").replace(/\s+/g, " ").slice(0, MAX_JOB_REASON).toWellFormed();
     yield {
       code: hasFailed ? "job-failed" : "job-waiting",

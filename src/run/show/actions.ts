@@ -9,12 +9,20 @@ export interface Action {
 }
 
 /** @param where the flags that name the backend */
-export function retryCommand({ queue, id, failed }: JobReport, where: string, note = ""): string {
+function retryCommand({ queue, id, failed }: JobReport, where: string, note = ""): string {
   const names = [queue, failed ?? id].map(shellWord).join(" ");
   const flag = note && ` --note ${note}`;
   return id.startsWith("-")
     ? `agentq queue failed retry${where}${flag} -- ${names}`
     : `agentq queue failed retry${where} ${names}${flag}`;
+}
+
+/** The one command that the job's document and its line in a summary give. */
+export function commandOf(job: JobReport, where: string): string | null {
+  const { command, outcome, queue, blocked } = job;
+  if (command !== null) return command;
+  if (outcome === "unfinished") return `agentq queue messages ${shellWord(queue)}${where}`;
+  return outcome === "dead-letter" ? retryCommand(job, where, blocked ? "ANSWER" : "") : null;
 }
 
 export function actionsOf(job: JobReport, where: string): Action[] {

@@ -6,7 +6,7 @@ import { isAgentqError } from "../../errors.ts";
 import { readText } from "../../git/files.ts";
 import type { Context } from "../../landing/client/call/context.ts";
 import { stateOption } from "../../landing/client/call/context.ts";
-import type { JobRow, Jobs } from "../../landing/reports/jobs.ts";
+import type { Jobs, ProblemJob } from "../../landing/reports/jobs.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import { openBackend } from "../../queuefs/open.ts";
@@ -17,10 +17,10 @@ import { NEW_JOB } from "../rules/fold.ts";
 import { STATE_WORDS } from "../rules/state-words.ts";
 import { type Place, viewOf } from "../rules/view.ts";
 import { isUnanswered, type JobRecord, recordsIn } from "../base/records.ts";
-import { actionsOf } from "./actions.ts";
 import { type Entry, entryOf, hasEnded, listJobs, placeInProcessing } from "./listing.ts";
-import { byUrgency, MARK_WORDS } from "../rules/marks.ts";
+import { byUrgency } from "../rules/marks.ts";
 import { reportsOf } from "./report.ts";
+import { needsPerson, type ShownJob } from "./shown-job.ts";
 import { addTasksOfTargets } from "./status.ts";
 
 /** A pause of this length, in which no job was under way, separates two nights. */
@@ -66,45 +66,56 @@ const isHeldUp = ({ place, record }: Entry): boolean =>
   place === "pending" && Boolean(record?.job.waitsFor) &&
   ["failed", "limit", "login"].includes(record!.job.lastEnd?.report.outcome.kind ?? "");
 
-function rowsOf(
+function shownJobsOf(
   context: Context,
   address: string,
   entries: readonly Entry[],
   isRecent: (entry: Entry) => boolean,
-) {
+): ShownJob[] {
   const usual = process.env.AGENTQ_BACKEND || `store:${join(context.stateDirectory, "store")}`;
   const backend = address !== usual && address;
   const where = (backend ? ` --backend ${shellWord(backend)}` : "") + stateOption(context);
   return reportsOf(entries).map((report, index) => {
     const entry = entries[index]!;
-    const { id, queue, state, marks } = report;
-    const row: JobRow = {
+    const { id, queue, state } = report;
+    return {
       ...report,
-      state: STATE_WORDS[state],
       hasFailed: entry.record !== undefined && typeof entry.place === "object" &&
         state !== "landed",
       isHeldUp: isHeldUp(entry),
       isRecent: isRecent(entry),
-      marks: marks.map(({ kind, items }) => ({ words: MARK_WORDS[kind], items })),
       readDiff: () => entry.record ? readText(logPathOf(entry.record, "diff")) : null,
-      actions: actionsOf(report, where),
+      where,
       // Such an id would be read as a flag.
-      command: spell("run", queue, id.startsWith("-") ? undefined : id, { status: true, backend }),
+      statusCommand: spell("run", queue, id.startsWith("-") ? undefined : id, {
+        status: true,
+        backend,
+      }),
     };
-    return { row, report };
   });
+}
+
+function problemOf(job: ShownJob): ProblemJob {
+  return { ...job, state: STATE_WORDS[job.state], command: job.statusCommand };
 }
 
 /**
  * An agent gets none, because it would take the failures of other jobs for its own business.
- * @param scope `problems` has rows only for the jobs that have failed or are held up
+ * @param scope `problems` reads only the jobs that have failed or are held up, and renders no section
  */
 export async function jobsOf(
   context: Context,
   branch: string,
   scope: "problems" | "all",
 ): Promise<Jobs> {
-  if (process.env[MARK]) return { rows: [], nights: [] };
+  if (process.env[MARK]) {
+    return {
+      problems: [],
+      needsPerson: false,
+      nights: [],
+      section: () => null,
+    };
+  }
   const source = sourceOf(context);
   const records = recordsIn([directoryOf(source, null), directoryOf(source, branch)]);
   const since = startOfNight(records);
@@ -124,8 +135,10 @@ export async function jobsOf(
   const { repo, remote, namespace, signal, stateDirectory: state } = context;
   const ended = queues.flatMap(({ shown }) => shown.filter(hasEnded));
   await addTasksOfTargets({ repo, remote, namespace, branch, state, signal }, ended);
-  const rows = queues.flatMap(({ address, shown }) => rowsOf(context, address, shown, isRecent))
-    .sort((a, b) => byUrgency(a.report, b.report)).map(({ row }) => row);
+  const jobs = queues.flatMap(({ address, shown }) =>
+    shownJobsOf(context, address, shown, isRecent)
+  )
+    .sort(byUrgency);
   const nights = queues.filter(({ entries }) => entries.some(({ place }) => place === "here"))
     .map(({ queue, entries }) => {
       const states = groupBy(
@@ -137,5 +150,11 @@ export async function jobsOf(
         counts: Object.fromEntries([...states].map(([name, { length }]) => [name, length])),
       };
     });
-  return { rows, nights };
+  const page = scope === "all" ? await import("./page/night.ts") : null;
+  return {
+    problems: jobs.filter((job) => job.hasFailed || job.isHeldUp).map(problemOf),
+    needsPerson: jobs.some(needsPerson),
+    nights,
+    section: (bytes) => page?.nightSection(jobs, bytes) ?? null,
+  };
 }

@@ -1,12 +1,12 @@
 /** Generated jobs for the report's page. */
-import type { JobRow } from "../../../src/landing/reports/jobs.ts";
+import type { ShownJob } from "../../../src/run/show/shown-job.ts";
 
 /** A job that has landed. @param hunks the lines of each file's diff, by its path */
 export function jobRow(
   id: string,
   hunks: Record<string, string>,
-  rest: Partial<JobRow> = {},
-): JobRow {
+  rest: Partial<ShownJob> = {},
+): ShownJob {
   const files = Object.keys(hunks).map((path) => (
     { path, status: "modified" as const, binary: false, added: 1, removed: 1 }
   ));
@@ -19,8 +19,10 @@ export function jobRow(
       Object.entries(hunks).map(([path, lines]) =>
         `diff --git a/${path} b/${path}\n--- a/${path}\n+++ b/${path}\n@@ -1 +1 @@\n${lines}`
       ).join(""),
-    actions: [{ words: "Undo it", command: `agentq revert --key ${id}` }],
-    command: `agentq run night ${id} --status`,
+    ...{ outcome: "landed", branch: null, canBeSentBack: false, landedAt: 1, command: null },
+    ...{ clone: null, failed: null, blocked: null, stage: null, newFiles: [], lastWords: null },
+    where: "",
+    statusCommand: `agentq run night ${id} --status`,
     ...rest,
   };
 }

@@ -3,8 +3,8 @@ import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { readFileSync } from "node:fs";
 import { pathToFileURL } from "node:url";
-import type { JobRow } from "../../../src/landing/reports/jobs.ts";
-import { nightSection } from "../../../src/landing/reports/night.ts";
+import type { ShownJob } from "../../../src/run/show/shown-job.ts";
+import { nightSection } from "../../../src/run/show/page/night.ts";
 import { renderPage } from "../../../src/landing/reports/page.ts";
 import { makeAgent, runJson } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
@@ -39,7 +39,7 @@ scenario("the page opens with the night, keeps text as text, and fits a phone", 
     assert.equal(await page.locator("img, script, [src]").count(), 0);
     assert.equal(
       await page.locator("h2").first().innerText(),
-      "The night's 2 jobs: 1 needs a person, 1 landed · 1 marked",
+      "The night: 1 of 2 jobs landed, 1 needs a person · 1 marked",
     );
     assert.doesNotMatch(await page.innerText("body"), /Nothing here needs a person/);
     const [asks, edit] = await page.locator(".job").allInnerTexts();
@@ -76,16 +76,21 @@ scenario("200 large jobs fit into 5 MB, and urgent jobs and small diffs stay", a
   const large = `+${hostile.slice(0, 90)}\n`.repeat(200);
   const hunks = Object.fromEntries(Array.from({ length: 30 }, (_, i) => [`${i}<&`, large]));
   const words = { title: hostile, summary: hostile, reason: hostile };
-  const marks = Array.from({ length: 4 }, () => ({ words: "denied tools", items: [hostile] }));
+  const marks = Array.from({ length: 4 }, () => ({ kind: "denied", items: [hostile] }));
   const jobs = [
     ...Array.from({ length: 5 }, (_, i) => jobRow(`plain-${i}`, { a: "+a\n" })),
     ...Array.from({ length: 198 }, (_, i) => jobRow(`${i}`, hunks, { ...words, marks })),
-    jobRow("small", { a: "+a small diff\n" }, { hasFailed: true, isRecent: false }),
+    jobRow("small", { a: "+a small diff\n" }, {
+      state: "failed",
+      hasFailed: true,
+      isRecent: false,
+    }),
     jobRow("marked", { a: `+a marked diff\n${large}` }, {
-      marks: [{ words: "deleted", items: ["a"] }],
+      marks: [{ kind: "deleted", items: ["a"] }],
     }),
   ];
-  const page = renderPage(stats, [], 0, undefined, { jobs });
+  const section = (bytes) => nightSection(jobs, bytes);
+  const page = renderPage(stats, [], 0, undefined, { jobs: { needsPerson: true, section } });
   assert.ok(Buffer.byteLength(page) <= 5_000_000, `${Buffer.byteLength(page)} bytes`);
   const texts = ["Not shown: 5 jobs", "a small diff", "a marked diff", "show --key marked --patch"];
   for (const text of texts) assert.ok(page.includes(text), text);
@@ -93,7 +98,7 @@ scenario("200 large jobs fit into 5 MB, and urgent jobs and small diffs stay", a
 });
 
 scenario("the page says why a diff is not whole, and folds older jobs", async () => {
-  const render = (lines: string, rest: Partial<JobRow> = {}): string =>
+  const render = (lines: string, rest: Partial<ShownJob> = {}): string =>
     nightSection([jobRow("one", { a: lines }, rest)], 5_000_000).source;
   assert.doesNotMatch(render("+a\n"), /--patch|<details id="older"/);
   assert.match(render("+a\n".repeat(50_000)), /is cut[^]*show --key one --patch/);

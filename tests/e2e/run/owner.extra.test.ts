@@ -207,7 +207,7 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   const client = await openClient(settings);
   await client.report({ out });
   const page = fs.readFileSync(out, "utf8");
-  assert.match(page, /The night.* 4 jobs: [^]*&#60;b&#62;words\ufffd of bad/);
+  assert.match(page, /The night: \d of 4 jobs landed[^]*&#60;b&#62;words\ufffd of bad/);
   const log = fs.readFileSync(bad.log, "utf8");
   for (const text of [stderr, table, shown.stdout, page, log]) assert.ok(!text.includes(TOKEN));
   await backend.failed.prune("night");

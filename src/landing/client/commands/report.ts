@@ -88,7 +88,7 @@ export async function run(
     open: await resultsOfOpen(session, openTasksIn(ledger, reader), signal),
     branchFailure: branchFailure(await recentResults(queue.chains, snapshot, signal), snapshot),
     paused: control.paused,
-    jobs: (await runJobsOf(context, queue.names.branchName, "all"))?.rows ?? [],
+    jobs: await runJobsOf(context, queue.names.branchName, "all"),
   });
   writingTo(path, () => writeFileSync(path, page));
   const document: ReportDocument = {

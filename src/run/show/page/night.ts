@@ -1,10 +1,13 @@
 /** The top of the report's page: the jobs of `agentq run`, for their owner's review. */
-import { abridged, counted, formatUsd } from "../../platform/format.ts";
-import { groupBy } from "../../platform/group-by.ts";
-import { clip, sizeOf } from "./fit.ts";
-import { formatTime, Markup, markup } from "./html.ts";
+import { abridged, counted, formatUsd } from "../../../platform/format.ts";
+import { groupBy } from "../../../platform/group-by.ts";
+import { clip, sizeOf } from "../../../landing/reports/fit.ts";
+import { formatTime, Markup, markup } from "../../../landing/reports/html.ts";
+import { byUrgency, MARK_WORDS } from "../../rules/marks.ts";
+import { describeStates, STATE_WORDS } from "../../rules/state-words.ts";
+import { actionsOf } from "../actions.ts";
+import { needsPerson, type ShownJob } from "../shown-job.ts";
 import { type Diff, diffsOf, type File, fileList, lineCounts, listedFiles } from "./job-files.ts";
-import { type JobRow, needsPerson } from "./jobs.ts";
 
 const STYLE = new Markup(`
 #night { margin: 16px 0 24px; --added: #dcf7e3; --removed: #ffe7e4; --marked: #fff4d6; --flag: #7d4e00; }
@@ -45,23 +48,23 @@ const MIN_BYTES = 1_000_000;
 /** A summary folds after six lines, or at a space after 600 characters. */
 const SUMMARY_START = /^(?:.*\n){6}(?<![^]{600})|^[^]{600}\S{0,80}/;
 
-const isOfNight = (job: JobRow): boolean => job.isRecent || needsPerson(job);
-const urgencyOf = (job: JobRow): number =>
-  [needsPerson(job), job.marks.length > 0, job.isRecent, true].indexOf(true);
+const isOfNight = (job: ShownJob): boolean => job.isRecent || needsPerson(job);
 
 /**
  * Half of the room is for the jobs' words and file names. The diffs get what those leave.
  * @param room the bytes that the rest of the page leaves
  */
-export function nightSection(all: readonly JobRow[], room: number): Markup | null {
+export function nightSection(all: readonly ShownJob[], room: number): Markup | null {
   if (all.length === 0) return null;
   const bytes = Math.max(MIN_BYTES, room);
-  const jobs = all.toSorted((a, b) => urgencyOf(a) - urgencyOf(b)).slice(0, MAX_JOBS);
+  const jobs = all.toSorted((a, b) =>
+    Number(isOfNight(b)) - Number(isOfNight(a)) || byUrgency(a, b)
+  ).slice(0, MAX_JOBS);
   const share = Math.min(MAX_JOB_BYTES, bytes / 2 / jobs.length);
   const listed = new Map(jobs.map((job) => [job, listedFiles(job, share * 0.4)]));
   const older = jobs.filter((job) => !isOfNight(job));
   const render = (diffs: Map<File, Diff>): Markup => {
-    const card = (job: JobRow): Markup =>
+    const card = (job: ShownJob): Markup =>
       jobCard(job, fileList(job, listed.get(job)!, diffs), share);
     const folded = older.length > 0 &&
       markup`<details id="older"><summary>${counted(older.length, "older job")}</summary>${
@@ -76,25 +79,23 @@ export function nightSection(all: readonly JobRow[], room: number): Markup | nul
   return render(diffsOf(listed, bytes - sizeOf(render(new Map()))));
 }
 
-function heading(jobs: readonly JobRow[]): Markup | null {
+function heading(jobs: readonly ShownJob[]): Markup | null {
   if (jobs.length === 0) return null;
-  const states = [...groupBy(jobs, ({ state }) => state)].map(([state, { length }]) =>
-    `${length} ${length > 1 ? state.replace("needs", "need") : state}`
-  );
+  const counts = [...groupBy(jobs, ({ state }) => state)].map((
+    [state, { length }],
+  ) => [state, length]);
   const marked = jobs.filter(({ marks }) => marks.length > 0).length;
   const costs = jobs.flatMap(({ costUsd }) => costUsd ?? []);
   const facts = [
-    states.join(", "),
+    describeStates(Object.fromEntries(counts)),
     marked > 0 && `${marked} marked`,
     costs.length > 0 && formatUsd(costs.reduce((sum, cost) => sum + cost)),
   ];
-  return markup`<h2>The night's ${counted(jobs.length, "job")}: ${
-    facts.filter(Boolean).join(" · ")
-  }</h2>`;
+  return markup`<h2>The night: ${facts.filter(Boolean).join(" · ")}</h2>`;
 }
 
 /** @param share the bytes for its words and file names */
-function jobCard(job: JobRow, files: Markup, share: number): Markup {
+function jobCard(job: ShownJob, files: Markup, share: number): Markup {
   const { id, queue, title, state, changes, costUsd, startedAt, runs, reason, activity } = job;
   const kind = needsPerson(job) ? "person" : job.marks.length > 0 ? "marked" : "";
   const colour = needsPerson(job) ? "refused" : state === "landed" ? "landed" : "running";
@@ -106,27 +107,31 @@ function jobCard(job: JobRow, files: Markup, share: number): Markup {
     `queue ${queue}`,
     startedAt !== null && formatTime(startedAt),
   ].map((fact) => fact && markup` <span class="fact">· ${fact}</span>`);
-  const marks = job.marks.map(({ words, items }) =>
-    markup`<p class="mark"><b>${words}:</b> ${clip(abridged(items, 10), share * 0.03)}</p>`
+  const marks = job.marks.map(({ kind, items }) =>
+    markup`<p class="mark"><b>${MARK_WORDS[kind]}:</b> ${
+      clip(abridged(items, 10), share * 0.03)
+    }</p>`
   );
   const news = reason ?? activity;
-  const actions = job.actions.map(({ words, command }) =>
+  const actions = actionsOf(job, job.where).map(({ words, command }) =>
     markup`<p class="action dim">${words}: <code class="command">${command}</code></p>`
   );
   return markup`<article class="section job ${kind}"><header><h3>${
     clip(title ?? id, share * 0.04)
-  }</h3><p class="dim"><b class="result ${colour}">${state}</b> <code class="command">${id}</code>${facts}</p>${marks}</header><div>${
+  }</h3><p class="dim"><b class="result ${colour}">${
+    STATE_WORDS[state]
+  }</b> <code class="command">${id}</code>${facts}</p>${marks}</header><div>${
     news && markup`<p class="words reason">${clip(news, share * 0.14)}</p>`
   }${summaryOf(job, share * 0.3)}</div><div>${files}</div><div>${actions}</div></article>\n`;
 }
 
-function summaryOf({ summary, command }: JobRow, bytes: number): Markup | null {
+function summaryOf({ summary, statusCommand }: ShownJob, bytes: number): Markup | null {
   if (summary === null) return null;
   const text = clip(summary, bytes);
   const start = SUMMARY_START.exec(text)?.[0] ?? text;
   const rest = text.slice(start.length).trim();
   const notice = text !== summary &&
-    markup`<p class="dim">For the whole summary, run <code class="command">${command}</code></p>`;
+    markup`<p class="dim">For the whole summary, run <code class="command">${statusCommand}</code></p>`;
   const more = rest &&
     markup`<details><summary class="dim">More</summary><p class="words">${rest}</p></details>`;
   return markup`<p class="words">${start.trimEnd()}</p>${more}${notice}`;

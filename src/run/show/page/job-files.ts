@@ -1,11 +1,11 @@
 /** The files that a job has changed, and their diffs, on the report's page. */
 import { Buffer } from "node:buffer";
-import { spell } from "../../advice/spell.ts";
-import { counted } from "../../platform/format.ts";
-import { partsOf } from "../clone/working-copy/patch-parts.ts";
-import { clip, fitting, sizeOf } from "./fit.ts";
-import { type Markup, markup } from "./html.ts";
-import type { JobRow } from "./jobs.ts";
+import { spell } from "../../../advice/spell.ts";
+import { counted } from "../../../platform/format.ts";
+import { partsOf } from "../../../landing/clone/working-copy/patch-parts.ts";
+import { clip, fitting, sizeOf } from "../../../landing/reports/fit.ts";
+import { type Markup, markup } from "../../../landing/reports/html.ts";
+import type { ShownJob } from "../shown-job.ts";
 
 const MAX_PATH_BYTES = 400;
 const MAX_LINE_BYTES = 1000;
@@ -13,7 +13,9 @@ const MAX_DIFF_BYTES = 100_000;
 /** A smaller piece of a diff is of no use. */
 const MIN_DIFF_BYTES = 2000;
 
-export type File = NonNullable<JobRow["changes"]>["files"][number] & { readonly isMarked: boolean };
+export type File = NonNullable<ShownJob["changes"]>["files"][number] & {
+  readonly isMarked: boolean;
+};
 
 export interface Diff {
   readonly lines: Markup | null;
@@ -40,18 +42,18 @@ function fileRow(file: File, { lines, gap }: Diff = NO_ROOM): Markup {
 }
 
 /** The files whose names fit. Marked ones come first. */
-export function listedFiles({ changes, marks }: JobRow, bytes: number): File[] {
+export function listedFiles({ changes, marks }: ShownJob, bytes: number): File[] {
   const marked = new Set(marks.flatMap(({ items }) => items));
   const files = (changes?.files ?? []).map((file) => ({ ...file, isMarked: marked.has(file.path) }))
     .sort((a, b) => Number(b.isMarked) - Number(a.isMarked));
   return fitting(files, bytes, fileRow);
 }
 
-export function fileList(job: JobRow, files: readonly File[], diffs: Map<File, Diff>): Markup {
+export function fileList(job: ShownJob, files: readonly File[], diffs: Map<File, Diff>): Markup {
   const unlisted = (job.changes?.fileCount ?? 0) - files.length;
   const isWhole = unlisted === 0 && files.every((file) => diffs.get(file)?.gap === null);
   const next = job.task === null
-    ? markup`To find the job's edits, run <code class="command">${job.command}</code>`
+    ? markup`To find the job's edits, run <code class="command">${job.statusCommand}</code>`
     : markup`For the whole diff, run <code class="command">${
       spell("show", { key: job.id, patch: true })
     }</code>`;
@@ -81,7 +83,7 @@ function diffOf(part: string, bytes: number): Diff {
 }
 
 /** Shares the bytes among the diffs: marked files first, then the latest night's, and small before large. */
-export function diffsOf(listed: Map<JobRow, readonly File[]>, bytes: number): Map<File, Diff> {
+export function diffsOf(listed: Map<ShownJob, readonly File[]>, bytes: number): Map<File, Diff> {
   const diffs = new Map<File, Diff>();
   const count = [...listed.values()].flat().length;
   const most = Math.min(MAX_DIFF_BYTES, Math.max(MIN_DIFF_BYTES, 20 * bytes / count));
