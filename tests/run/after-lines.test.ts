@@ -32,6 +32,11 @@ const BOTH = [
   "After:\n- db\n- api\nThen write the docs.",
   "## After:\n\ndb, api",
   "After db and api",
+  "After: db (it needs f(x)), api (the endpoint)",
+  "After:\n- db (the schema)\n- api",
+  "After: db (and api)",
+  "After: (db, api)",
+  "After: db, api (but not v1.2)",
   "```js\nf()\n```\nafter: db, api",
 ];
 
@@ -64,6 +69,7 @@ test("sentences and code are passed over", async () => {
   const texts = [
     "After the api call, log it.\nAfterwards: db",
     "    after = None",
+    "After api (restart it)",
     "After:\n```js\napi\n```\ndb",
     "````\n```\n  after: db,\n````",
     "~~~yaml\nafter: db",

@@ -1,9 +1,11 @@
-/** Reads the `After:` lines of a job. Ordinary text has such lines too, so a line counts only if it has nothing but ids. */
+/** Reads the `After:` lines of a job. Ordinary text has such lines too, so a line counts only if it has nothing but ids and remarks. */
 
 export interface AfterLine {
   /** With the items of a list below it. */
   readonly lines: readonly string[];
   readonly words: readonly string[];
+  /** The further words in parentheses. They count only if all of them are known jobs, and never stop the others. */
+  readonly remarks: readonly string[];
   /**
    * - `exact`: it is spelled `After: ID`, and counts whether or not that job exists.
    * - `label`: it has a colon. It counts if all its words are known jobs, and otherwise gets a warning.
@@ -18,6 +20,7 @@ const PREFIX = /^[\s>#]*(?:(?:[-*+•]|\d+[.)])\s+(?:\[[ x]\]\s+)?)?/i;
 const ITEM = /^\s*(?:[-*+•]|\d+[.)])\s+/;
 const LABEL = /^[*_`]*after[*_`]*(?:\s*([:：])(?:[*_]+(?=\s|$))?|\s)(.*)$/is;
 const FENCE = /^(?:`{3,}(?!.*`)|~{3,})/;
+const REMARK = /\((?:[^()]|\([^()]*\))*\)/g;
 /** Looking a word up takes a request. */
 const MAX_LOOKUPS = 200;
 
@@ -46,13 +49,19 @@ export function afterLines(text: string): AfterLine[] {
   const prose = withoutCode(all);
   return all.flatMap((line, index): AfterLine[] => {
     const id = EXACT.exec(line)?.[1];
-    if (id !== undefined) return [{ lines: [line], words: [id], form: "exact" }];
+    if (id !== undefined) return [{ lines: [line], words: [id], remarks: [], form: "exact" }];
     const [, colon, rest] = LABEL.exec(unmarked(prose[index]!)) ?? [];
     if (rest === undefined) return [];
     const items = wordsOf(rest).length === 0 && colon ? itemsBelow(prose.slice(index + 1)) : [];
-    const words = [rest, ...items.map(unmarked)].flatMap(wordsOf);
+    const parts = [rest, ...items.map(unmarked)];
+    const outside = parts.flatMap((part) => wordsOf(part.replace(REMARK, " ")));
+    const hasRemarks = colon !== undefined && outside.length > 0;
+    const words = hasRemarks ? outside : parts.flatMap(wordsOf);
+    const remarks = hasRemarks ? parts.flatMap((part) => part.match(REMARK) ?? []) : [];
     const form = colon ? "label" : "sentence";
-    return words.length === 0 ? [] : [{ lines: [line, ...items], words, form }];
+    return words.length === 0
+      ? []
+      : [{ lines: [line, ...items], words, remarks: remarks.flatMap(wordsOf), form }];
   });
 }
 
@@ -85,8 +94,10 @@ export async function dependenciesOf(
 
   for (const line of afterLines(text)) {
     const unknown = line.form === "exact" ? undefined : await firstUnknown(line.words);
-    if (unknown === undefined) counted.push(line);
-    else if (line.form === "label") {
+    if (unknown === undefined) {
+      const areJobs = await firstUnknown(line.remarks) === undefined;
+      counted.push(areJobs ? { ...line, words: [...line.words, ...line.remarks] } : line);
+    } else if (line.form === "label") {
       const quoted = JSON.stringify(line.lines.join(" ").trim().slice(0, 100));
       const word = JSON.stringify(unknown.slice(0, 100));
       warnings.push(
