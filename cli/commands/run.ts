@@ -33,8 +33,11 @@ export async function run(
   const [name, ...agent] = args;
   const queues = queuesOf(name!);
   const { signal } = context;
+  if (flags["job-heading"] !== undefined && flags.from === undefined) {
+    throw new AgentqError("usage", "--job-heading needs --from");
+  }
   if (flags.status) return showStatus(context, queues, agent, flags);
-  const list = flags.from === undefined ? undefined : await listFrom(context, String(flags.from));
+  const list = flags.from === undefined ? undefined : await listFrom(context, flags);
   return await withBackend(context, flags, async (backend) => {
     if (agent.length === 0 && flags.agent === undefined) {
       throw new AgentqError(
@@ -78,8 +81,10 @@ export async function run(
 }
 
 /** @throws `list-invalid`, `io-error` */
-async function listFrom({ signal }: Context, path: string): Promise<RunOptions["list"]> {
+async function listFrom({ signal }: Context, flags: Flags): Promise<RunOptions["list"]> {
+  const path = String(flags.from);
   const { MAX_LIST_BYTES, readList } = await import("../../src/run/list/read.ts");
+  const { STANDARD_INPUT } = await import("../../src/run/list/item.ts");
   const chunks: Uint8Array[] = [];
   let size = 0;
   if (path !== "-" && !existsSync(path)) {
@@ -89,7 +94,9 @@ async function listFrom({ signal }: Context, path: string): Promise<RunOptions["
     chunks.push(chunk);
     if ((size += chunk.length) > MAX_LIST_BYTES) break;
   }
-  return readList(Buffer.concat(chunks), path === "-" ? "standard input" : path);
+  return readList(Buffer.concat(chunks), path === "-" ? STANDARD_INPUT : path, {
+    jobHeading: flags["job-heading"] as number | undefined,
+  });
 }
 
 const agentOf = ({ agent }: Flags, words: readonly string[]): Agent =>

@@ -43,6 +43,15 @@ export const RUN_COMMAND: CommandSpec = {
         "add the new jobs of a checklist, JSON or lines (- is standard input), and imply --until-empty",
     },
     {
+      name: "job-heading",
+      kind: "integer",
+      value: "LEVEL",
+      min: 1,
+      argvOnly: true,
+      description:
+        "with --from, make each heading of this level one job, whose boxes are its steps",
+    },
+    {
       name: "status",
       kind: "boolean",
       argvOnly: true,

@@ -47,6 +47,10 @@ const READ: readonly [name: string, content: string, texts: string[]][] = [
   ["an array", '[{"number":7,"title":"A\\nb","body":"- [ ] c\\r\\nd"}]', ["A b\n\n- [ ] c\nd"]],
   ["JSON lines", '{"title":"A","description":"b"}\n{"title":"C","body":null}', ["A\n\nb", "C"]],
   ["several pages", '[{"title":"A"}][]\n[{"title":"B"}]', ["A", "B"]],
+  ["a finished list", "# A\n- [x] B", []],
+  ["the legend of [P]", "- [ ] [P] A\n- [P] means parallel", ["[P] A"]],
+  ["closed issues", '{"title":"A","state":"CLOSED"}{"title":"B","status":"Done"}', []],
+  ["other states", '{"title":"A","state":"undone"}{"title":"B","status":["done"]}', ["A", "B"]],
   ["no open issues", "[ ]\n", []],
 ];
 for (const [name, content, expected] of READ) {
@@ -65,7 +69,7 @@ const REFUSED: readonly [name: string, content: Content, message: string][] = [
   ["an empty file", " \n", "list is empty"],
   ["Latin-1", Buffer.from("a\ncafé", "latin1"), "line 2 of list is not UTF-8"],
   ["UTF-16 without a mark", Buffer.from("a", "utf16le"), "line 1 of list is not UTF-8"],
-  ["a finished list", "# A\n- [x] B", "line 2 of list begins a checklist that has no open item"],
+  ["only examples", "```\n- [ ] B\n```", "line 2 of list begins a checklist that has no open item"],
   ["a box without a space", "- [ ] A\n- [] B", "line 2 of list has the box []"],
   ["another mark", "- [ ] A\n- [-] B", "line 2 of list has the box [-]"],
   ["a box without a title", "- [ ]\n  - a", "line 1 of list has an open box without a title"],
@@ -126,6 +130,85 @@ test("ids are the same in every release", () => {
     "issue-a-b-9cac690d67",
     "job-37a6939250",
   ]);
+});
+
+test("a title keeps its stars and underscores, and its id ignores them", () => {
+  const rows = [
+    ["Fix __init__.py", "Fix init.py"],
+    ["Accept */* and *x*", "Accept / and x"],
+    ["Lint src/**/a and lib/**/b", "Lint src//a and lib//b"],
+    ["Ignore **/dist/** here", "Ignore /dist/ here"],
+    ["Use 2**8 or 2**9", "Use 28 or 29"],
+  ];
+  for (const [title, plain] of rows) {
+    const [job] = readList(`- [ ] ${title}`, "list");
+    assert.deepEqual([job.text, job.plainTitle], [title, plain]);
+  }
+  assert.match(ids("- [ ] Use 2**8 or 2**9")[0], /^use-28-or-29-/);
+  assert.equal("plainTitle" in readList("- [ ] **A:** b (**c**)", "list")[0], false);
+});
+
+test("the source has the text and the closed ids, and is not enumerable", () => {
+  const list = readList("- [x] A\r\n- [ ] B", "list");
+  const closed = ids("- [ ] A");
+  assert.deepEqual(list.source, { name: "list", text: "- [x] A\n- [ ] B", closed });
+  assert.deepEqual(Object.keys(list), ["0"]);
+  const { source } = readList('{"id":1,"title":"A","status":"closed"}', "list");
+  assert.deepEqual(source, { name: "list", text: null, closed: ["issue-1"] });
+});
+
+test("an issue's other fields stay out of its text, and its comments out of both", () => {
+  const read = (issue) => readList(JSON.stringify({ title: "A", ...issue }), "list")[0];
+  const job = read({ body: "b", description: "c", comments: ["d"], e: { comments: ["f"], g: 1 } });
+  assert.deepEqual([job.text, job.fields], ["A\n\nb", '{"description":"c","e":{"g":1}}']);
+  assert.equal("fields" in read({ body: null, description: "b" }), false);
+  assert.deepEqual(JSON.parse(read({ log: "é".repeat(40_000), criteria: ["c"] }).fields), {
+    log: "(left out, because it is too large)",
+    criteria: ["c"],
+  });
+  assert.equal(read({ body: "b".repeat(65_533), id: 1 }).fields, undefined);
+});
+
+test("wrapped JSON gets a recipe", () => {
+  const rows = [
+    [
+      { userStories: [{ title: "A", passes: false }] },
+      "[.userStories[] | select(.passes | not) | {title, body: tojson}]",
+    ],
+    [
+      { "v-2": { tasks: [{ title: "A", status: "done" }] } },
+      '[."v-2".tasks[] | select(.status | IN("cancelled", "deferred") | not) | {title, status, body: tojson}]',
+    ],
+  ];
+  for (const [value, filter] of rows) {
+    assert.throws(() => readList(JSON.stringify(value), "a.json"), {
+      hint: `Take its items out with \`jq '${filter}' < a.json\`, and pipe them to \`--from -\`.`,
+    });
+  }
+});
+
+test("with jobHeading, each section with an open box is one job", () => {
+  const steps = "Why\n- [x] a\n### More\n```\n## Code\n```\n- [ ] b\n- [x] b";
+  const plan = `# P\n- [x] z\n## Done\n- [x] a\n## Notes\nn\n## Open\n\n${steps}\n\n# Q\nq`;
+  const list = readList(plan, "list", { jobHeading: 2 });
+  const [done, id] = ids("# P\n- [ ] Done\n- [ ] Open");
+  assert.deepEqual(list, [{ id, line: 7, text: `Open\n\nSection: P\n\n${steps}` }]);
+  assert.deepEqual(list.source.closed, [done]);
+});
+
+test("with jobHeading, no work is dropped", () => {
+  const rows = [
+    ["- [ ] a\n## B\n- [ ] b", 2, /line 1 of list has an open box outside/],
+    ["## B\n- [ ] b\n# C\n### D\n- [ ] d", 2, /line 5 of list has an open box outside/],
+    ["## B\n- [x] a\n- [-] b", 2, /has the box \[-\]/],
+    ["##\n- [ ] b", 2, /line 1 of list has a heading without a title/],
+    ["## B\nb", 2, /is no Markdown checklist/],
+    ['{"title":"A"}', 2, /is no Markdown checklist/],
+    ["## B\n- [ ] b", 7, /from 1 to 6/],
+  ];
+  for (const [plan, jobHeading, message] of rows) {
+    assert.throws(() => readList(plan, "list", { jobHeading }), message);
+  }
 });
 
 test("only a job's own After lines name other jobs", async () => {

@@ -4,34 +4,35 @@
  */
 import MarkdownIt, { type Token } from "markdown-it";
 import { invalid, type Item, MAX_DEPTH, oneLine, tooDeep } from "./item.ts";
+import type { Heading, Outline } from "./sections.ts";
+import { titleOf } from "./title.ts";
 
-/** Without its marks, text that is struck out would mean the opposite. */
-const inline = new MarkdownIt({ html: true }).disable("strikethrough");
 const blocks = new MarkdownIt({ html: true }).disable("inline");
 
 /** The start of a line or of a table's cell, or the end of a comment, and then any bullet, number or other marks. */
 const LEAD = String.raw`(?:^(?:\s*[a-z][.)])?[^\p{L}\x60[]*|(?:\||-->)[ *-]{0,80}(?!\[\]))`;
 const ANY_BOX = new RegExp(String.raw`${LEAD}(?:\[[\sx]{0,3}\](?!\()|[☐☑☒])`, "iu");
 const UNTICKED_BOX = new RegExp(String.raw`${LEAD}(?:\[\s{0,3}\](?!\()|☐)`, "iu");
-/** A box at the start of a list item. It captures the mark. A digit is a footnote, and no mark. */
-const BOX = /^\[(\s| ?[^\]\d\s]?\ufe0f? ?(?=\](?![([])))\]/u;
+/** A box at the start of a list item. It captures the mark. A digit is a footnote, and [P] means "parallel". */
+const BOX = /^\[(?!P\])(\s| ?[^\]\d\s]?\ufe0f? ?(?=\](?![([])))\]/u;
 const FRONT_MATTER = /^(---|\+\+\+) *\n[\w-]+ *[:=][^]*?\n\1 *(?=\n|$)/;
 const HINT = "Write `- [ ] TITLE` for a job and `- [x] TITLE` for a finished one. " +
   "Put an example in a fenced code block.";
 
 export const hasBox = (line: string): boolean => ANY_BOX.test(line);
 
-export function checklistItems(text: string, name: string): Item[] {
+export function readChecklist(text: string, name: string): Outline {
   const source = text.replace(/\p{Zs}/gu, " ").replace(/[\u200b\ufeff]/g, "")
     .replace(FRONT_MATTER, (matter) => matter.replace(/[^\n]+/g, ""));
   const lines = source.split("\n");
   const env = {};
   const tokens = blocks.parse(source, env);
-  const items: Item[] = [];
+  const boxes: Item[] = [];
+  const headings: Heading[] = [];
   /** The lines that may hold a box. */
   const isRead = new Uint8Array(lines.length);
   // Both are indexed by level, and have gaps.
-  let headings: string[] = [];
+  let above: string[] = [];
   let parents: string[] = [];
   let jobEnd = 0;
   for (const [index, token] of tokens.entries()) {
@@ -42,28 +43,32 @@ export function checklistItems(text: string, name: string): Item[] {
     if (isExample(token)) isRead.fill(1, start, end);
     if (start < jobEnd) continue;
     if (token.type === "heading_open" && token.level === 0) {
-      headings = headings.slice(0, Number(token.tag[1]) - 1);
-      headings[Number(token.tag[1]) - 1] = plainWords(tokens[index + 1]!.content, env);
+      const level = Number(token.tag[1]);
+      const title = titleOf(tokens[index + 1]!.content, env);
+      above = above.slice(0, level - 1);
+      headings.push({ ...title, line: start + 1, end, level, section: above.filter(Boolean) });
+      above[level - 1] = title.plainTitle;
     }
     if (token.type !== "list_item_open") continue;
     const paragraph = tokens[index + 1]!.type === "paragraph_open" ? tokens[index + 2]! : undefined;
     const [box = "", mark] = BOX.exec(paragraph?.content ?? "") ?? [];
     // Only this line is published, even if the paragraph goes on.
     const written = oneLine(paragraph?.content.slice(box.length).split("\n", 1)[0] ?? "");
-    const title = plainWords(written, env);
+    const { title, plainTitle } = titleOf(written, env);
     parents = parents.slice(0, token.level - 1);
     const item = {
       line: start + 1,
       title,
+      plainTitle,
       written,
-      section: [...headings, ...parents].filter(Boolean),
+      section: [...above, ...parents].filter(Boolean),
     };
     if (mark === undefined || /x/i.test(mark)) {
-      if (mark !== undefined) items.push({ ...item, details: "", isTicked: true });
-      parents[token.level - 1] = title;
+      if (mark !== undefined) boxes.push({ ...item, details: "", isTicked: true });
+      parents[token.level - 1] = plainTitle;
       continue;
     }
-    const problem = problemOf(mark, title, lines[start]!);
+    const problem = problemOf(mark, plainTitle, lines[start]!);
     if (problem !== undefined) throw invalid(name, start + 1, problem, HINT);
     const indent = indentOf(lines[start]!);
     jobEnd = end;
@@ -72,13 +77,13 @@ export function checklistItems(text: string, name: string): Item[] {
     for (let at = start; at < jobEnd; at++) if (indentOf(lines[at]!) > indent) isRead[at] = 1;
     isRead[paragraph!.map![0]] = 1;
     const below = dedent(lines.slice(paragraph!.map![0] + 1, jobEnd));
-    // The plain title lacks the targets of links, and the underscores of a name like __init__.
+    // The title lacks the targets of links.
     const details = written === title ? below : `As written: ${written}\n\n${below}`;
-    items.push({ ...item, details });
+    boxes.push({ ...item, details });
   }
   const stray = lines.findIndex((line, at) => !isRead[at] && UNTICKED_BOX.test(line));
   if (stray >= 0) throw invalid(name, stray + 1, "has a box that does not begin a list item", HINT);
-  if (items.some(({ isTicked }) => !isTicked)) return items;
+  if (boxes.length > 0) return { headings, boxes };
   const first = text.split("\n").findIndex(hasBox) + 1;
   throw invalid(name, first, "begins a checklist that has no open item", HINT);
 }
@@ -96,14 +101,6 @@ function isExample({ type, content, map }: Token): boolean {
     return /^\s*<!--/.test(content) && content.lastIndexOf("-->") > content.lastIndexOf("[");
   }
   return type === "fence" && content.replace(/[^\n]$/, "\n").split("\n").length < map![1] - map![0];
-}
-
-function plainWords(markdown: string, env: Record<string, unknown>): string {
-  const words = inline.parseInline(markdown, env)[0]?.children?.map(({ type, content }) => {
-    // Other tags stay, because most are words such as Vec<T>.
-    return type === "html_inline" && content.startsWith("<!--") ? "" : content;
-  });
-  return oneLine(words?.join("") ?? "");
 }
 
 /** In columns. A blank line belongs to any item. */

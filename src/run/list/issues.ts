@@ -3,6 +3,7 @@ import { createScanner, parse, type ParseError, printParseErrorCode } from "json
 import * as z from "zod/mini";
 import { attempt } from "../../errors.ts";
 import { invalid, type Item, lineAt, MAX_DEPTH, oneLine, tooDeep } from "./item.ts";
+import { unwrapHint } from "./wrapped.ts";
 
 const key = z.nullish(z.union([z.int(), z.string().check(z.trim(), z.minLength(1))]));
 const prose = z.nullish(z.string());
@@ -58,6 +59,9 @@ function valueAt(text: string, start: number, end: number, name: string): unknow
   throw invalid(name, lineAt(text, start + (first?.offset ?? 0)), problem, HINT);
 }
 
+const isClosed = (state: unknown): boolean =>
+  typeof state === "string" && /^(?:closed|done)$/i.test(state);
+
 function itemOf(value: unknown, line: number, name: string): Item {
   const { data, error } = issueSchema.safeParse(value);
   if (data === undefined) {
@@ -68,8 +72,13 @@ function itemOf(value: unknown, line: number, name: string): Item {
     throw invalid(name, line, problem, HINT);
   }
   const title = oneLine(data.title ?? "");
-  if (title === "") throw invalid(name, line, 'has an issue without a "title"', HINT);
+  if (title === "") {
+    throw invalid(name, line, 'has an issue without a "title"', unwrapHint(value, name) ?? HINT);
+  }
   const details = (data.body || data.description || "").replace(/\r\n?/g, "\n");
   const issue = (data.number ?? data.iid ?? data.id)?.toString();
-  return { line, title, section: [], details, issue };
+  const fields: Record<string, unknown> = { ...value as object };
+  for (const key of ["title", "body", ...data.body ? [] : ["description"]]) delete fields[key];
+  const isTicked = [fields.status, fields.state].some(isClosed);
+  return { line, title, section: [], details, issue, fields, isTicked };
 }

@@ -6,6 +6,8 @@ import { afterLines } from "../rules/after-lines.ts";
 export interface Item {
   readonly line: number;
   readonly title: string;
+  /** The title without any marks. Ids are made from it. */
+  readonly plainTitle?: string;
   /** The title with its marks and links, which may be all that tells two items apart. */
   readonly written?: string;
   readonly isTicked?: boolean;
@@ -14,7 +16,12 @@ export interface Item {
   readonly details: string;
   /** The issue's number or id in its tracker. */
   readonly issue?: string;
+  /** The fields of a JSON item, besides its title and details. */
+  readonly fields?: object;
 }
+
+/** The name of a list that is no file. */
+export const STANDARD_INPUT = "standard input";
 
 /** The levels of a Markdown list or of a JSON value. */
 export const MAX_DEPTH = 20;

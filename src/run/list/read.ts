@@ -2,15 +2,18 @@
 import { Buffer, isUtf8 } from "node:buffer";
 import process from "node:process";
 import { stripVTControlCharacters } from "node:util";
+import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
 import { hash } from "../../platform/hash.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { secretsIn } from "../../secrets/known-secrets.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
 import type { ListSource } from "../rules/list-source.ts";
-import { checklistItems, hasBox } from "./checklist.ts";
+import { hasBox, readChecklist } from "./checklist.ts";
+import { fieldsText } from "./fields.ts";
 import { beginsLikeJson, issuesIn } from "./issues.ts";
 import { invalid, isAfterLine, type Item, lineAt, oneLine } from "./item.ts";
+import { sectionsOf } from "./sections.ts";
 
 export interface ListedJob {
   readonly id: string;
@@ -23,6 +26,13 @@ export interface ListedJob {
   /** The other fields of a JSON item, as compact JSON. They may change while the job stays the same. */
   readonly fields?: string;
 }
+
+export interface ReadListOptions {
+  /** Makes each Markdown heading of this level, from 1 to 6, one job. The boxes of its section are its steps. */
+  readonly jobHeading?: number | undefined;
+}
+
+const levelSchema = z.optional(z.int().check(z.gte(1), z.lte(6)));
 
 export const MAX_LIST_BYTES: number = 32 * 1024 * 1024;
 const MAX_JOBS = 10_000;
@@ -45,19 +55,28 @@ const MARKUP = /^(?:(?:#{1,6}|[-*+•>|]|\d+[.)]) |```|~~~|<!--|[[ ]*\{ ?"|[^\p{
  * for (const { id, text } of readList("- [ ] Fix the parser\n", "TODO.md")) console.log(id, text);
  * ```
  * @param name what messages call the list
- * @throws `list-invalid`
+ * @throws `list-invalid`, `usage`
  */
 export function readList(
   content: Uint8Array | string,
   name: string,
+  { jobHeading }: ReadListOptions = {},
 ): ListedJob[] & { readonly source: ListSource } {
+  if (!levelSchema.safeParse(jobHeading).success) {
+    throw new AgentqError("usage", "the level of a job's heading must be a number from 1 to 6");
+  }
   const decoded = decode(content, name);
   const isJson = beginsLikeJson(decoded);
+  if (jobHeading !== undefined && (isJson || !decoded.split("\n").some(hasBox))) {
+    throw new AgentqError("list-invalid", `${name} is no Markdown checklist`, {
+      hint: "Leave out --job-heading, or write `- [ ] STEP` below the heading of each job.",
+    });
+  }
   const redact = redactorFor(secretsIn(process.env, [], []));
   const jobs = new Map<string, ListedJob>();
   const ticked = new Map<string, number>();
-  for (const item of isJson ? issuesIn(decoded, name) : itemsOf(decoded, name)) {
-    const { line, title } = item;
+  for (const item of isJson ? issuesIn(decoded, name) : itemsOf(decoded, name, jobHeading)) {
+    const { line, title, plainTitle = title } = item;
     if (item.isTicked) {
       ticked.set(idOf(item), line);
       continue;
@@ -66,7 +85,8 @@ export function readList(
       throw invalid(name, line, `is beyond the limit of ${MAX_JOBS} jobs`, SPLIT);
     }
     const text = textOf(item);
-    if (Buffer.byteLength(text) > MAX_JOB_BYTES) {
+    const room = MAX_JOB_BYTES - Buffer.byteLength(text);
+    if (room < 0) {
       const problem = `begins a job of more than ${MAX_JOB_BYTES / 1024} KiB`;
       throw invalid(name, line, problem, "Shorten it, or move its details to a file.");
     }
@@ -82,7 +102,14 @@ export function readList(
     const id = idOf(item);
     const earlier = jobs.get(id);
     if (earlier !== undefined) throw repeated(name, { id, line }, earlier.line);
-    jobs.set(id, { id, text, line });
+    const fields = item.fields && fieldsText(item.fields, room);
+    jobs.set(id, {
+      id,
+      text,
+      line,
+      ...plainTitle === title ? {} : { plainTitle },
+      ...fields === undefined ? {} : { fields },
+    });
   }
   // The open one would be skipped as landed.
   const twin = [...jobs.values()].find(({ id }) => ticked.has(id));
@@ -124,12 +151,15 @@ function decode(content: Uint8Array | string, name: string): string {
   });
 }
 
-function itemsOf(text: string, name: string): Iterable<Item> {
+function itemsOf(text: string, name: string, jobHeading: number | undefined): Iterable<Item> {
   const lines = text.trimEnd().split("\n", MAX_LINES + 1);
   if (lines.length > MAX_LINES) {
     throw invalid(name, lines.length, `is beyond the limit of ${MAX_LINES} lines`, SPLIT);
   }
-  if (lines.some(hasBox)) return checklistItems(text, name);
+  if (lines.some(hasBox)) {
+    const outline = readChecklist(text, name);
+    return jobHeading === undefined ? outline.boxes : sectionsOf(outline, jobHeading, text, name);
+  }
   return lines.map(oneLine).flatMap((title, index): Item[] => {
     if (MARKUP.test(title)) {
       const problem =
@@ -150,11 +180,12 @@ function textOf({ title, section, details }: Item): string {
 }
 
 /** Landings record these ids, so a change to them would run finished jobs again. */
-function idOf({ issue, title, written = title, section }: Item): string {
+function idOf({ issue, title, plainTitle = title, written = title, section }: Item): string {
   if (issue !== undefined && /^[a-z\d-]{1,42}$/.test(issue)) return `issue-${issue}`;
   const path = issue === undefined ? [...section, written] : [`issue ${issue}`];
   const words =
-    (issue === undefined ? title : path[0]!).normalize("NFKD").replace(/\p{M}/gu, "").toLowerCase()
+    (issue === undefined ? plainTitle : path[0]!).normalize("NFKD").replace(/\p{M}/gu, "")
+      .toLowerCase()
       .match(/[a-z\d]+/g)?.join("-") ?? "job";
   const slug = words.length <= 37 ? words : words.slice(0, 38).replace(/-[^-]*$|.$/, "");
   return `${slug}-${hash("sha256", path.join("\n")).slice(0, 10)}`;
