@@ -5,18 +5,11 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
-import { readIndex } from "../../git/index/index-file.ts";
-import { expandTree } from "../../git/index/tree-leaves.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
 import { openRepository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
-import { headTree } from "../../git/worktree/status.ts";
 import { ignoredPaths } from "../../landing/checks/checkouts/ignored-paths.ts";
-import { collectChanges } from "../../landing/clone/working-copy/changes.ts";
-import { diffFiles } from "../../landing/clone/working-copy/diff.ts";
-import type { Content } from "../../landing/clone/working-copy/file-diff.ts";
+import { diff } from "../../landing/clone/working-copy/diff.ts";
 import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
-import { openWorkingCopy } from "../../landing/clone/working-copy/state.ts";
 import { logPathOf } from "../base/logs.ts";
 import type { JobRecord } from "../base/records.ts";
 import { inClone, PATCH_FILE } from "./clones.ts";
@@ -31,26 +24,11 @@ export async function diffOfClone(
 ): Promise<{ files: DiffDocument["files"]; parts: Uint8Array[] }> {
   const repository = openRepository(clone);
   try {
-    const { objects, gitDir } = repository;
-    const unstored = new Map<Oid, Content>();
-    const { entries: after } = collectChanges(repository, openWorkingCopy(repository), {
-      index: readIndex(join(gitDir, "index"), objects),
-      committed: expandTree(objects, headTree(repository)).leaves,
-      cautious: true,
-      onBlob: (blob) => unstored.set(blob.oid, blob),
-    });
-    const oid = from === "HEAD" ? headTree(repository) : from;
-    const { type, data } = objects.read(oid);
-    const tree = type === "commit" ? parseCommit(data, oid).tree : oid;
-    const before = expandTree(objects, tree).leaves;
     const parts: Uint8Array[] = [];
-    const files = await diffFiles(repository, {
-      objects,
-      before,
-      after,
-      unstored,
+    const { files } = await diff(repository, {
+      base: from === "HEAD" ? undefined : from,
+      cautious: true,
       patchesOnlyText: true,
-    }, {
       onPatch(part) {
         if (part.length <= MAX_FILE_BYTES) parts.push(part);
       },

@@ -4,6 +4,7 @@ import { join } from "node:path";
 import { readIndex } from "../../../git/index/index-file.ts";
 import { expandTree, type TreeLeaf } from "../../../git/index/tree-leaves.ts";
 import { changedLeaves, type LeafChange } from "../../../git/index/write-tree.ts";
+import { parseCommit } from "../../../git/objects/commit.ts";
 import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
 import { asBuffer } from "../../../git/objects/oid.ts";
 import { isGitlinkMode } from "../../../git/objects/tree.ts";
@@ -27,30 +28,46 @@ export interface DiffOptions {
   readonly onPatch?: ((patch: Uint8Array) => void) | undefined;
 }
 
+interface WorkingCopyDiffOptions extends DiffOptions, Pick<Comparison, "patchesOnlyText"> {
+  /** A commit or tree to compare with, in place of HEAD. */
+  readonly base?: Oid | undefined;
+}
+
+function leavesOf(objects: ObjectReader, commitOrTree: Oid): readonly TreeLeaf[] {
+  const { type, data } = objects.read(commitOrTree);
+  const tree = type === "commit" ? parseCommit(data, commitOrTree).tree : commitOrTree;
+  return expandTree(objects, tree).leaves;
+}
+
 /**
- * Compares the working copy, new files included, with HEAD.
+ * Compares the working copy, new files included, with HEAD or a base.
  * @throws `filter-unavailable`, `encoding-invalid`, `unsafe-path`, `object-too-large`
  */
 export async function diff(
   repository: Repository,
-  options: DiffOptions = {},
+  { base, patchesOnlyText = false, ...options }: WorkingCopyDiffOptions = {},
 ): Promise<DiffDocument> {
   const { objects } = repository;
   const copy = openWorkingCopy(repository);
   const index = readIndex(join(repository.gitDir, "index"), objects);
-  const before = expandTree(objects, headTree(repository), { known: index }).leaves;
+  const committed = expandTree(objects, headTree(repository), { known: index }).leaves;
   const unstored = new Map<Oid, Content>();
   const { entries: after, warnings } = collectChanges(repository, copy, {
     index,
-    committed: before,
+    committed,
     cautious: options.cautious,
     onBlob: (blob) => unstored.set(blob.oid, blob),
   });
+  const before = base === undefined ? committed : leavesOf(objects, base);
   return {
     schema: "agentq.diff/1",
     head: repository.head().oid,
     merging: copy.merging.length > 0,
-    files: await diffFiles(repository, { objects, before, after, unstored }, options),
+    files: await diffFiles(
+      repository,
+      { objects, before, after, unstored, patchesOnlyText },
+      options,
+    ),
     warnings: [...copy.warnings, ...warnings],
   };
 }
