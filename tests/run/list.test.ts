@@ -194,6 +194,7 @@ test("with jobHeading, each section with an open box is one job", () => {
   const [done, id] = ids("# P\n- [ ] Done\n- [ ] Open");
   assert.deepEqual(list, [{ id, line: 7, text: `Open\n\nSection: P\n\n${steps}` }]);
   assert.deepEqual(list.source.closed, [done]);
+  assert.deepEqual(readList(plan.replaceAll("\n", " \r\n"), "list", { jobHeading: 2 }), list);
 });
 
 test("with jobHeading, no work is dropped", () => {

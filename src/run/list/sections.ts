@@ -20,7 +20,8 @@ export function sectionsOf(
   text: string,
   name: string,
 ): Item[] {
-  const lines = text.split("\n");
+  // An editor that trims lines must not change a job's text.
+  const lines = text.split("\n").map((line) => line.trimEnd());
   const borders = headings.filter((heading) => heading.level <= level);
   const items = new Map<Heading, Item>();
   let next = 0;
@@ -40,7 +41,7 @@ export function sectionsOf(
     const known = items.get(heading);
     const end = (borders[next]?.line ?? Infinity) - 1;
     const details = known?.details ??
-      lines.slice(heading.end, end).join("\n").replace(/^\s*\n/, "");
+      lines.slice(heading.end, end).join("\n").replace(/^\n+/, "");
     items.set(heading, { ...heading, details, isTicked: isTicked && known?.isTicked !== false });
   }
   return [...items.values()];
