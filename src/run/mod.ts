@@ -4,7 +4,7 @@ import { AgentqError, isAgentqError } from "../errors.ts";
 import { assertSameFormat } from "../git/objects/object-format.ts";
 import { rememberingServers } from "../git/transport/http/known-servers.ts";
 import { queueFlagsOf } from "../landing/client/call/caller.ts";
-import { type Context, createContext, repositoryOpener } from "../landing/client/call/context.ts";
+import type { Context } from "../landing/client/call/context.ts";
 import { identityLine } from "../landing/clone/working-copy/identity.ts";
 import { absolutePath } from "../platform/fs/directory.ts";
 import { checkArgument } from "../queuefs/arguments.ts";
@@ -14,7 +14,7 @@ import { startWorker, type Worker } from "../queuefs/worker.ts";
 import { type Agent, chooseAdapter } from "./agent/choice.ts";
 import { openCache } from "./base/cache.ts";
 import { cleanUp } from "./clone/cleanup.ts";
-import { clientIn, SILENT, sourceOf } from "./base/source.ts";
+import { clientIn, sourceOf, withContext } from "./base/source.ts";
 import { enqueueList } from "./list/enqueue.ts";
 import type { RunDocument } from "./rules/document.ts";
 import { summarize } from "./show/summary.ts";
@@ -74,10 +74,8 @@ async function runAll(
   if (options.list) options = { ...options, worker: { ...options.worker, untilEmpty: true } };
   const { repo, remote, branch, namespace, signal = new AbortController().signal } = options;
   const state = options.state && absolutePath(options.state);
-  const opener = repositoryOpener(repo);
-  const context = createContext({ repo, remote, branch, namespace, state }, opener, signal, SILENT);
   const draining = new AbortController();
-  try {
+  return await withContext({ repo, remote, branch, namespace, state, signal }, async (context) => {
     const run = await prepare(context, { backend, queues }, agent, { ...options, state }, draining);
     return await withCallerFlags(() => queueFlagsOf(context), async () => {
       await closeVanished(run);
@@ -91,10 +89,7 @@ async function runAll(
       await cleanUp(run.source);
       return await summarize(run);
     });
-  } finally {
-    context.close();
-    opener.close();
-  }
+  });
 }
 
 /** Whatever would fail every job fails here, before one is taken. */

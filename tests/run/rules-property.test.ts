@@ -47,19 +47,20 @@ function play(past, seed) {
   const verdict = habit(["landed", "failed", "conflict", "cancelled", "queued"]);
   const reopens = habit([true, true, false]);
   const tipMoves = habit([true, false]);
-  let [job, states, returns, tip, met] = [fold(past), [], 0, 0, new Map()];
+  let [job, states, returns, tip, taken] = [fold(past), [], 0, 0, []];
   const add = (...events) => job = fold(events, job);
 
   for (let count = 0; count < 2000; count++) {
     const needs = ["failed", "conflict"].includes(states.at(-1)) ? "repair" : null;
     const task = states.length === 0 ? null : taskWith(needs, ...states);
-    const facts = { ...factsOf(job, task), returns };
+    const facts = { ...factsOf(job, task), returns, taken };
     const step = decide(facts);
-    const times = (met.get(progressOf(facts, step)) ?? 0) + 1;
-    met.set(progressOf(facts, step), times);
-    if (times === 3 || step.do === "give-up" || step.do === "acknowledge") return step;
+    taken.push(progressOf(facts, step));
+    if (step.do === "linger") continue;
+    if (step.do === "give-up" || step.do === "acknowledge") return step;
     if (step.inNewClone || step.do === "begin") add(event("cloned", { path: `clone${count}` }));
     if (step.do === "begin") add(open("job", null, String(tip)));
+    else if (step.do === "adopt") add(event("adopted", { task: 0 }));
     else if (step.do === "recover") add(ended("crashed"));
     else if (step.do === "yield") add(event("submitted"));
     else if (step.do === "wait") states[states.length - 1] = verdict();
@@ -77,10 +78,10 @@ function play(past, seed) {
       assert.ok(job.work !== "failed", "no agent starts on the edits of a failed start");
       const kind = outcome();
       add(event("started", { digest: null }), kind === "crashed" ? event("died") : ended(kind));
-      if (kind === "crashed") [returns, met] = [returns + 1, new Map()];
+      if (kind === "crashed") [returns, taken] = [returns + 1, []];
     } else {
       add(event("released", { reason: step.reason, isAnswer: true }));
-      [returns, met] = [returns + Number(step.do === "retry"), new Map()];
+      [returns, taken] = [returns + Number(step.do === "retry"), []];
     }
   }
   assert.fail(`the job has not ended: ${JSON.stringify({ job, states, returns })}`);

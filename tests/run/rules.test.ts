@@ -25,6 +25,7 @@ const conflicts = (
 ) => [...sent, ...[0, 1, 2, 3].flatMap((n) => repaired("conflict", n, tip(n)))];
 const inConflict = (count) => task("repair", ...Array(count).fill("conflict"));
 const failedThrice = task("repair", "failed", "failed", "failed");
+const tried = [JSON.stringify(["requeue", 1, 0, "failed", "branch"])];
 const excuse = { since: 0, failures: 1, hasEverWorked: true };
 const limits = (more) => ({ limits: { maxAttempts: 5, maxRepairs: 2, patienceMs: 9, ...more } });
 const after = (more) => ({
@@ -133,6 +134,11 @@ const STEPS = {
     {},
     "failed",
   ],
+  "a branch that is still broken": [sent, task("branch", "failed"), { taken: tried }, "defer"],
+  "a cancel without its reason": [sent, task(null, "cancelled"), {}, "linger"],
+  "a retry": [[closed("failed")], null, { retries: 1 }, "resume"],
+  "a used id": [[], null, { usedBy: 3 }, "failed"],
+  "a task that the record lacks": [[], { ...task(null, "queued"), number: 1 }, {}, "adopt"],
   "a parent in the queue": [[], null, after({ isInQueue: true }), "defer"],
   "a parent that has landed": [[], null, after({ task: task(null, "landed") }), "begin"],
   "a parent without a change": [[], null, after({ letter: NO_CHANGE }), "begin"],
@@ -143,7 +149,10 @@ const STEPS = {
 
 for (const [name, [events, task, more, expected]] of Object.entries(STEPS)) {
   test(`${name}: ${expected}`, () => {
-    const step = decide({ ...factsOf(fold(events), task), ...more });
+    const step = decide({
+      ...factsOf(fold([event("adopted", { task: 0 }), ...events]), task),
+      ...more,
+    });
     assert.equal(step.do === "give-up" ? step.ending.kind : step.do, expected);
   });
 }

@@ -14,16 +14,12 @@ import { initRepository } from "../../git/repository/init.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { openOrigin } from "../../git/transport/origin.ts";
 import type { ObjectFormat, Oid, Origin } from "../../git/types.ts";
-import {
-  createContext,
-  followingSettings,
-  type Settings,
-} from "../../landing/client/call/context.ts";
+import { followingSettings, type Settings } from "../../landing/client/call/context.ts";
 import { openSession } from "../../landing/client/call/session.ts";
 import { findBoundary } from "../../landing/queue/objects/deepen.ts";
 import { replaceFileDurable, writingTo } from "../../platform/fs/durable.ts";
 import { temporaryDirectory } from "../../platform/fs/temporary.ts";
-import { configText, openPlace, type Place, SILENT, type Source } from "./source.ts";
+import { configText, openerOf, openPlace, type Place, type Source, withContext } from "./source.ts";
 
 /** Each fetch adds a pack. In between, a new clone fetches the latest commits for itself. */
 const REFRESH_MS = 3600_000;
@@ -69,20 +65,11 @@ export function openCache(source: Source, format: ObjectFormat | undefined): Cac
   return {
     ...place,
     withOrigin,
-    async branchOf(settings, signal) {
-      const repository = openPlace(place);
-      const opener = Object.assign(() => repository, {
-        problem: () => null,
-        close: repository.close,
-      });
-      const context = followingSettings(createContext(settings, opener, signal, SILENT));
-      try {
-        return (await openSession(context, { cached: true })).queue.names.branchName;
-      } finally {
-        context.close();
-        opener.close();
-      }
-    },
+    branchOf: (settings, signal) =>
+      withContext({ ...settings, signal }, async (context) => {
+        const { queue } = await openSession(followingSettings(context), { cached: true });
+        return queue.names.branchName;
+      }, openerOf(place)),
     async refresh(signal) {
       if (source.isLocal) return source.url;
       if (latest === undefined || Date.now() - latest.at > REFRESH_MS) {

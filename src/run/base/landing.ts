@@ -1,11 +1,11 @@
 /** The landing queue of a job, for the calls that need no clone of the job. */
 import { attempt, isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";
-import { createContext, repositoryOpener } from "../../landing/client/call/context.ts";
+import { repositoryOpener } from "../../landing/client/call/context.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
 import { createClient } from "../../landing/client/commands/mod.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
-import { SILENT, sourceOf, type UseClient } from "./source.ts";
+import { sourceOf, type UseClient, withContext } from "./source.ts";
 import type { Target } from "./records.ts";
 
 export interface Landing {
@@ -24,23 +24,17 @@ export async function withLanding<T>(
   { url, ...queue }: Partial<Target>,
   work: (landing: Landing) => Promise<T>,
 ): Promise<T> {
-  const { signal = new AbortController().signal } = settings;
-  const opener = repositoryOpener(settings.repo);
   // The caller's remote may have a password, which no record stores.
-  const callers = attempt(() => sourceOf(createContext(settings, opener, signal, SILENT)).url);
+  const callers = await withContext(settings, (context) => attempt(() => sourceOf(context).url));
   const options = {
     ...settings,
     ...queue,
     ...url !== undefined && url !== callers && { remote: url },
   };
-  const context = createContext(options, opener, signal, SILENT);
-  try {
-    return await work({
+  const opener = repositoryOpener(settings.repo);
+  return await withContext(options, (context) =>
+    work({
       use: (call) => call(createClient(options, opener)),
       withOrigin: async (use) => use(await context.origin()),
-    });
-  } finally {
-    context.close();
-    opener.close();
-  }
+    }), opener);
 }

@@ -7,7 +7,14 @@ import type { TaskStatusDocument } from "../../landing/client/commands/presentat
 import { hash } from "../../platform/hash.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Job } from "../rules/fold.ts";
-import type { Landing } from "./landing.ts";
+import { isOwn, type Stamp } from "../rules/owner.ts";
+import { type Landing, taskOrNull } from "./landing.ts";
+
+export interface Claimant {
+  readonly token?: string | undefined;
+  /** It is missing if this machine has no record of the job. */
+  readonly job?: Pick<Job, "task" | "hasBegun"> | undefined;
+}
 
 export interface Stamped {
   readonly id: string;
@@ -86,14 +93,24 @@ export async function isTaskOfTitle(
   return digests.length > 0 ? digests.includes(digestOf(title)) : task.title === title;
 }
 
-/** A task without any token is the job's only if the record shows that the key was free when the agent began. */
-export async function isOwnTask(
+/** Whose token the task has. A task that the job's record names counts as stamped by the job. */
+export async function stampOf(
   landing: Landing,
   task: TaskStatusDocument,
-  token: string | undefined,
-  job: Pick<Job, "task" | "hasBegun">,
-): Promise<boolean> {
-  if (job.task === task.number) return true;
+  { token, job }: Claimant,
+): Promise<Stamp> {
+  if (job?.task === task.number) return "own";
   const tokens = await valuesOf(landing, task, "Job-Stamp");
-  return tokens.length > 0 ? tokens.some((one) => one === token) : job.hasBegun;
+  if (tokens.length === 0) return "none";
+  return tokens.some((one) => one === token) ? "own" : "other";
+}
+
+/** The task with the job's id as its key, unless that is another job's. */
+export async function ownTask(
+  landing: Landing,
+  claimant: Claimant & { readonly id: string },
+): Promise<TaskStatusDocument | null> {
+  const task = await taskOrNull(landing, claimant.id);
+  if (task === null) return null;
+  return isOwn(await stampOf(landing, task, claimant), claimant.job) ? task : null;
 }

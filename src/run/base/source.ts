@@ -20,7 +20,13 @@ import {
 } from "../../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../../git/repository/repository.ts";
 import { parseRemoteUrl, resolveRemote } from "../../git/transport/remote.ts";
-import type { Context, Progress } from "../../landing/client/call/context.ts";
+import {
+  type Context,
+  createContext,
+  type Progress,
+  type RepositoryOpener,
+  repositoryOpener,
+} from "../../landing/client/call/context.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
 import { type Client, createClient } from "../../landing/client/commands/mod.ts";
 import { currentDirectory } from "../../platform/fs/directory.ts";
@@ -50,13 +56,29 @@ export interface Source {
 }
 
 const ignore = (): void => {};
-export const SILENT: Progress = {
+const SILENT: Progress = {
   update: ignore,
   line: ignore,
   warn: ignore,
   remedy: ignore,
   stream: ignore,
 };
+
+/** Opens a call that reports no progress. It closes `opener` too. */
+export async function withContext<T>(
+  settings: ClientOptions,
+  work: (context: Context) => Promise<T> | T,
+  opener: RepositoryOpener = repositoryOpener(settings.repo),
+): Promise<T> {
+  const { signal = new AbortController().signal } = settings;
+  const context = createContext(settings, opener, signal, SILENT);
+  try {
+    return await work(context);
+  } finally {
+    context.close();
+    opener.close();
+  }
+}
 
 /** @param branch is null if the run has named none */
 export function directoryOf(
@@ -104,16 +126,20 @@ export interface Place {
 export const openPlace = ({ directory, settings }: Place): Repository =>
   withSettings(openRepository(directory), settings);
 
+export function openerOf(place: Place): RepositoryOpener {
+  const repository = openPlace(place);
+  return Object.assign(() => repository, { problem: () => null, close: repository.close });
+}
+
 /** Makes one call of a client. */
 export type UseClient = <T>(call: (client: Client) => Promise<T>) => Promise<T>;
 
 /** The repository is opened for each call, because an agent may have changed it since the last. */
 export const clientIn = (place: Place, options: ClientOptions): UseClient => async (call) => {
-  const repository = openPlace(place);
-  const opener = Object.assign(() => repository, { problem: () => null, close: repository.close });
+  const opener = openerOf(place);
   try {
     return await call(createClient({ ...options, repo: place.directory }, opener));
   } finally {
-    repository.close();
+    opener.close();
   }
 };

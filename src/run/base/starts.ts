@@ -1,6 +1,7 @@
-/** Decides whether the agent may start again. Each start counts, because even a failed one may have cost money. */
+/** Decides whether the agent may start again. */
 import { AgentqError } from "../../errors.ts";
 import { counted, formatUsd } from "../../platform/format.ts";
+import { capReached } from "../rules/run-end.ts";
 import type { RunOptions } from "./options.ts";
 
 /** A delivery reserves a start before it prepares a clone for it. */
@@ -25,31 +26,47 @@ export function createStarts(
   drain: (why: string) => void,
   { maxRuns = Infinity, maxCost = Infinity }: RunOptions,
 ): Starts {
-  const atCap = `the agent may start only ${counted(maxRuns, "time")}`;
-  let [used, spent] = [0, 0];
+  const spending = { starts: 0, usd: 0, hasUnknownCost: false };
   let closed: string | undefined;
-  function close(why: string): void {
-    drain(closed ??= why);
+
+  /** A start that is reserved has been counted already. */
+  function obstacle(reserved = 0): string | undefined {
+    const cap = capReached({ ...spending, starts: spending.starts - reserved }, {
+      maxRuns,
+      maxCost,
+    });
+    if (closed !== undefined || cap === null) return closed;
+    return {
+      "unknown-cost": "a start has ended without reporting its cost",
+      "cost": `it has spent ${formatUsd(spending.usd)} of ${formatUsd(maxCost)}`,
+      "starts": `the agent may start only ${counted(maxRuns, "time")}`,
+    }[cap];
+  }
+
+  function drainIfSpent(): void {
+    const why = obstacle();
+    if (why !== undefined) drain(why);
   }
 
   return {
-    close,
     resumesAt: 0,
-    isSpent: () => closed !== undefined || used >= maxRuns,
+    close: (why) => drain(closed ??= why),
+    isSpent: () => obstacle() !== undefined,
     spend(usd) {
-      if (usd === null && maxCost < Infinity) close("a start has ended without reporting its cost");
-      spent += usd ?? 0;
-      if (spent >= maxCost) close(`it has spent ${formatUsd(spent)} of ${formatUsd(maxCost)}`);
+      spending.usd += usd ?? 0;
+      spending.hasUnknownCost ||= usd === null;
+      drainIfSpent();
     },
     reservation() {
       let isMade = false;
       return {
         make() {
-          if (closed !== undefined) throw new AgentqError("interrupted", closed);
+          const why = obstacle(Number(isMade));
+          if (why !== undefined) throw new AgentqError("interrupted", why);
           if (isMade) return;
-          if (used >= maxRuns) throw new AgentqError("interrupted", atCap);
-          if (++used === maxRuns) drain(atCap);
+          spending.starts++;
           isMade = true;
+          drainIfSpent();
         },
         use: () => void (isMade = false),
       };

@@ -6,7 +6,8 @@ import { systemClock } from "../../platform/clock.ts";
 import { Deferral } from "../../queuefs/worker/reason.ts";
 import type { Landing } from "./landing.ts";
 import type { Wait } from "../rules/decide.ts";
-import { isQueued, newestTicket, type Task } from "../rules/task.ts";
+import { outlookOf } from "../rules/run-end.ts";
+import type { Task } from "../rules/task.ts";
 import { type JobName, keyOf, labelOf, nameOf } from "./records.ts";
 import { messagesOf, type Queues } from "./run.ts";
 
@@ -19,18 +20,10 @@ export interface Waiting {
   isDeferred(job: JobName): boolean;
   /** Call it when a job goes on. */
   forget(job: JobName): void;
-  /** `stuck` means that only waiting jobs remain, and that nothing can release them. */
-  look(): Promise<"take" | "wait" | "stuck">;
+  look(): Promise<ReturnType<typeof outlookOf>>;
 }
 
 const delayAfter = (count: number): number => Math.min(FIRST_DELAY_MS * 2 ** count, MAX_DELAY_MS);
-
-/** The task moves without another job or a person. */
-const isMoving = (task: Task): boolean => isQueued(task) || task.claimedBy !== null;
-
-const hasMoved = (before: Task, now: Task | undefined): boolean =>
-  now === undefined || newestTicket(now) !== newestTicket(before) || now.needs !== before.needs ||
-  isMoving(before) && !isMoving(now);
 
 export function createWaiting(queues: Queues, landing: Landing): Waiting {
   const deferred = new Map<string, { readonly count: number; readonly wait: Wait | null }>();
@@ -51,25 +44,20 @@ export function createWaiting(queues: Queues, landing: Landing): Waiting {
   async function look(isUrgent: boolean): ReturnType<Waiting["look"]> {
     if (deferred.size === 0) return "take";
     const messages = await messagesOf(queues);
-    const ids = new Set(messages.map(({ id }) => id));
     const busy = new Set(messages.filter(({ state }) => state === "processing").map(labelOf));
-    let tasks: Map<string | null, Task> | undefined;
-    let isStuck = busy.size === 0 && messages.length > 0;
-    for (const message of messages.filter((one) => !busy.has(labelOf(one)))) {
-      const wait = deferred.get(keyOf(nameOf(message)))?.wait;
-      let stillWaits = Boolean(wait && "job" in wait && ids.has(wait.job));
-      if (wait && "key" in wait) {
-        const task = (tasks ??= await openTasks(isUrgent)).get(wait.key);
-        stillWaits = !hasMoved(wait.task, task);
-        if (task && isMoving(task)) isStuck = false;
-      }
-      if (stillWaits) continue;
-      if ((message.dueAt ?? 0) <= Date.now()) return "take";
-      isStuck = false;
-    }
+    const idle = messages.filter((one) => !busy.has(labelOf(one))).map((message) => ({
+      isDue: (message.dueAt ?? 0) <= Date.now(),
+      wait: deferred.get(keyOf(nameOf(message)))?.wait ?? null,
+    }));
+    if (idle.some(({ isDue, wait }) => isDue && wait === null)) return "take";
+    const tasks = idle.some(({ wait }) => wait && "key" in wait) ? await openTasks(isUrgent) : null;
+    const pending = idle.map(({ isDue, wait }) => {
+      return { isDue, wait, task: wait && "key" in wait ? tasks!.get(wait.key) : undefined };
+    });
+    const outlook = outlookOf(pending, new Set(messages.map(({ id }) => id)), busy.size > 0);
     // Only a new listing can end a run.
-    if (isStuck && tasks && !isUrgent && listing!.count > 0) return await look(true);
-    return isStuck ? "stuck" : "wait";
+    const isStale = tasks !== null && !isUrgent && listing!.count > 0;
+    return outlook === "stuck" && isStale ? await look(true) : outlook;
   }
 
   return {

@@ -83,6 +83,8 @@ export function endOfStart(job: Job, report: Report, before?: Work): NewEvent {
   return { type: "ended", report, changed: after?.digest !== job.digest, newFiles };
 }
 
+export const endOfCrash = (job: Job): NewEvent => endOfStart(job, { outcome: { kind: "crashed" } });
+
 /** A git command that was killed leaves these. Call it only once the agent's processes have ended. */
 export function removeGitLocks(clone: string): void {
   const gitDir = join(clone, ".git");

@@ -14,9 +14,9 @@ import { systemClock } from "../../platform/clock.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { folderOf, makeClone, newClonePath, placeOf, removeClone } from "./clones.ts";
 import { quietly } from "../../platform/quietly.ts";
+import type { CloneAccess } from "../rules/admit.ts";
 import type { NewEvent } from "../rules/events.ts";
 import { clonesOf, fold } from "../rules/fold.ts";
-import { endOfStart } from "./edits.ts";
 import { offerPatch } from "./patch.ts";
 import { endProcesses } from "./processes.ts";
 import type { HeldRecord } from "../base/records.ts";
@@ -29,8 +29,10 @@ export interface Workplace {
   hasEdits(): Promise<boolean>;
   /** Appends an event, and removes the clones that the job then no longer needs. */
   note(event: NewEvent): Promise<void>;
-  /** Takes the record's clone. Returns false if another worker still has it, with work that must go on. */
-  enter(): Promise<boolean>;
+  /** Takes the record's clone, if it has one, and ends the processes that are left in it. */
+  enter(): Promise<CloneAccess>;
+  /** Gives the clone up. Its edits become the patch. */
+  drop(): Promise<void>;
   /** Replaces the job's clone with a new one, which gets the patch of the last edits that were given up. */
   renewClone(): Promise<void>;
   leave(): void;
@@ -92,24 +94,22 @@ export function openWorkplace(
     for (const clone of clonesOf(before)) if (!clonesOf(after).includes(clone)) removeIfFree(clone);
   }
 
+  const drop = (): Promise<void> => note({ type: "dropped" });
+
   return {
-    ...{ use, note, leave },
+    ...{ use, note, leave, drop },
     hasEdits: async () => (await use((client) => client.diff())).files.length > 0,
     async enter() {
-      const { job } = record;
-      if (job.clone === null) return true;
-      if (fs.existsSync(join(job.clone, ".git"))) {
-        lock = lockClone(job.clone);
-        if (lock !== null) return await endProcesses(job.clone).then(() => true);
-        if (job.work === "open" || job.work === "done") return false;
-        // Its worker is frozen, or has died where we cannot see that, as in another container.
-        if (job.work === "running") await note(endOfStart(job, { outcome: { kind: "crashed" } }));
-      }
-      await note({ type: "dropped" });
-      return true;
+      const { clone } = record.job;
+      if (clone === null) return "held";
+      if (!fs.existsSync(join(clone, ".git"))) return "missing";
+      lock = lockClone(clone);
+      if (lock === null) return "busy";
+      await endProcesses(clone);
+      return "held";
     },
     async renewClone() {
-      if (record.job.clone !== null) await note({ type: "dropped" });
+      if (record.job.clone !== null) await drop();
       const path = newClonePath(source, record.id);
       lock = lockClone(path);
       try {

@@ -3,18 +3,27 @@ import { spell } from "../../advice/spell.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import type { Job as Message } from "../../queuefs/contract.ts";
 import { withoutNotes } from "../../queuefs/note.ts";
-import { PermanentFailure } from "../../queuefs/worker/reason.ts";
 import type { HandlerContext } from "../../queuefs/worker/types.ts";
 import { clientIn } from "../base/source.ts";
 import { openWorkplace, type Workplace } from "../clone/workplace.ts";
-import { hasLanded, newestTicket } from "../rules/task.ts";
+import { ownerOf } from "../rules/owner.ts";
 import type { RunEvent } from "../base/options.ts";
 import type { HeldRecord } from "../base/records.ts";
 import type { Run } from "../base/run.ts";
 import type { Reservation } from "../base/starts.ts";
 import { holdsClaim, renewClaim } from "../base/claims.ts";
 import { type Landing, taskOrNull } from "../base/landing.ts";
-import { isOwnTask, isTaskOfTitle } from "../base/ownership.ts";
+import { isTaskOfTitle, stampOf } from "../base/ownership.ts";
+
+/** What the landing queue has under the job's id. */
+export interface Key {
+  /** The job's own task. Its own claim is not shown. */
+  readonly task: TaskStatusDocument | null;
+  /** The number of another job's task that keeps the id. */
+  readonly usedBy: number | null;
+  /** The job's new task takes the key over from an earlier one. */
+  readonly replaces: boolean;
+}
 
 export interface Delivery {
   readonly run: Run;
@@ -28,27 +37,14 @@ export interface Delivery {
   readonly reservation: Reservation;
   /** The command that shows the job's task. */
   readonly show: string;
-  /** The job's own claim is not shown. @throws {UsedId} */
-  readTask(): Promise<TaskStatusDocument | null>;
-  /** Whether the job was sent back with a note after a revert. Its new task then takes the key over. */
-  isRedone(): boolean;
+  /** The job's text has the note of a retry. */
+  readonly hasNote: boolean;
+  readKey(): Promise<Key>;
   /** @throws if the job has been cancelled, or has gone to another worker */
   assertHeld(): Promise<void>;
   /** @param forMs 0 lets others repair the task */
   renewClaim(forMs?: number): Promise<void>;
   tell(kind: RunEvent["kind"], text: string): void;
-}
-
-/** The task with the job's id as its key is another job's. */
-export class UsedId extends PermanentFailure {
-  constructor(task: number, hasToken: boolean) {
-    const proof = hasToken
-      ? "and is another job's"
-      : "and nothing shows that it is this job's, because the message has no token";
-    super(
-      `task ${task} has used this id, ${proof}. Another job needs a new id, and a failed one needs a retry of its dead letter`,
-    );
-  }
 }
 
 export function openDelivery(
@@ -63,43 +59,39 @@ export function openDelivery(
   const options = { ...run.clientOptions, signal };
   const landing = { ...run.landing, use: clientIn(cache, options) };
   const queue = { ...target, signal };
-  let isRedone = false;
-  let knownTicket: number | null | undefined;
+  const text = new TextDecoder().decode(message.data);
+  const hasNote = withoutNotes(text) !== text;
 
   async function assertHeld(): Promise<void> {
     await context.renew?.();
     signal.throwIfAborted();
   }
 
-  async function readTask(): Promise<TaskStatusDocument | null> {
+  async function readKey(): Promise<Key> {
     const task = await taskOrNull(landing, id);
-    const isNew = knownTicket !== undefined && knownTicket !== newestTicket(task);
-    knownTicket = newestTicket(task);
-    if (task === null) return null;
-    const isUndone = task.landed !== null && !hasLanded(task);
-    isRedone = isUndone && withoutNotes(message.text()) !== message.text() &&
-      !await isOwnTask(landing, task, token, { ...record.job, hasBegun: false });
-    if (isRedone) return null;
-    // Two machines may have enqueued one list at the same moment.
+    if (task === null) return { task, usedBy: null, replaces: false };
+    const stamp = await stampOf(landing, task, record);
     const title = run.listed.get(id)?.title;
-    const isOwn = await isOwnTask(landing, task, token, record.job) ||
-      title !== undefined && await isTaskOfTitle(landing, task, title);
-    if (!isOwn) throw new UsedId(task.number, message.token !== undefined);
-    if (record.job.task !== task.number) record.update({}, { type: "adopted", task: task.number });
-    // A cancel that came just before this ticket has found nothing to withdraw.
-    if (isNew) await assertHeld();
+    const isListed = stamp !== "own" && title !== undefined &&
+      await isTaskOfTitle(landing, task, title);
+    const owner = ownerOf(task, { stamp, job: record.job, hasNote, isListed });
+    if (owner === "replaced") return { task: null, usedBy: null, replaces: true };
+    if (owner === "other") return { task: null, usedBy: task.number, replaces: false };
     const isOwnClaim = task.claimedBy !== null &&
       await landing.withOrigin((origin) => holdsClaim(origin, queue, token));
-    return isOwnClaim ? { ...task, claimedBy: null } : task;
+    return {
+      task: isOwnClaim ? { ...task, claimedBy: null } : task,
+      usedBy: null,
+      replaces: false,
+    };
   }
 
   return {
-    ...{ run, record, message, context, signal, landing, readTask, assertHeld },
+    ...{ run, record, message, context, signal, landing, hasNote, readKey, assertHeld },
     place: openWorkplace(run, record, {
       ...options,
       onProgress: (event) => onProgress?.({ ...event, id }),
     }),
-    isRedone: () => isRedone,
     reservation: run.starts.reservation(),
     show: spell("show", { key: id }),
     // A claim only saves effort, so a failed renewal stops nothing.

@@ -5,67 +5,48 @@ import { noteChanges } from "./changes.ts";
 import { cleanUp } from "../clone/cleanup.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { workBeyondTask } from "../clone/stray-work.ts";
-import type { Exit } from "../rules/decide.ts";
-import { hasLanded, type Task } from "../rules/task.ts";
-import { endingOfTask } from "../rules/view.ts";
+import { type Closing, endingAfter } from "../rules/ending.ts";
+import type { Task } from "../rules/task.ts";
+import { isDeadLetter } from "../rules/view.ts";
 import type { Delivery } from "./delivery.ts";
 import { withdraw } from "./withdrawal.ts";
 
-async function closeWithTask(delivery: Delivery, task: Task, leftOut: string[]): Promise<void> {
+async function leftOutOf({ record, place }: Delivery, task: Task): Promise<string[]> {
+  const { clone, work } = record.job;
+  if (clone === null || work === "none" || work === "failed") return [];
+  const isEdited = await place.hasEdits();
+  return inClone(clone, (opened) => workBeyondTask(opened, task, isEdited));
+}
+
+/** Returns the error that makes the dead letter, or null if the message is to be acknowledged. */
+export async function close(delivery: Delivery, closing: Closing): Promise<Error | null> {
   const { run, record, place, tell } = delivery;
-  const ending = endingOfTask(task, run.beganAt);
-  await noteChanges(delivery, task);
-  if (leftOut.length === 0) {
-    await place.note({ type: "closed", ending });
-    return tell("end", task.needs ? "it needs approval" : "it has landed");
-  }
-  const reason = `its task lacks ${leftOut.join(", ")}`;
-  const command = spell("wait", flagsFor(record.job.clone!));
-  await place.note({ type: "closed", ending: { ...ending, kind: "incomplete", reason, command } });
-  tell("end", reason);
-}
-
-export async function acknowledge(delivery: Delivery, task: Task): Promise<void> {
-  const { clone, work } = delivery.record.job;
-  if (clone === null || work === "none" || work === "failed") {
-    return await closeWithTask(delivery, task, []);
-  }
-  const isEdited = await delivery.place.hasEdits();
-  const leftOut = inClone(clone, (opened) => workBeyondTask(opened, task, isEdited));
-  await closeWithTask(delivery, task, leftOut);
-}
-
-export async function closeCancelled({ run, record, place }: Delivery): Promise<void> {
-  const task = await withdraw(run.landing, run.source.state, record, "cancelled");
-  const ending = task !== null && hasLanded(task)
-    ? endingOfTask(task, run.beganAt)
-    : { kind: "removed" as const, reason: "it was cancelled", command: null };
+  const task = closing.do === "acknowledge" ? closing.task : await withdraw(
+    run.landing,
+    run.source.state,
+    record,
+    closing.do === "cancel" ? "cancelled" : "dead",
+  );
+  const { job } = record;
+  const ending = endingAfter(closing, {
+    job,
+    task,
+    leftOut: closing.do === "acknowledge" ? await leftOutOf(delivery, closing.task) : [],
+    command: job.clone && spell("wait", flagsFor(job.clone)),
+    since: run.beganAt,
+  });
+  // A dead letter's repair must not keep others from the task.
+  if (isDeadLetter(ending) && task !== null && job.round !== null) await delivery.renewClaim(0);
+  if (closing.do !== "cancel") await noteChanges(delivery, task);
   await place.note({ type: "closed", ending });
-}
-
-/** Returns the error that makes the dead letter, or null if an earlier submit of the job has landed. */
-export async function giveUp(
-  delivery: Delivery,
-  { ending, publicReason }: Extract<Exit, { do: "give-up" }>,
-): Promise<Error | null> {
-  const { run, record, place } = delivery;
-  const task = await withdraw(run.landing, run.source.state, record, "dead");
-  const { clone, round, editsFrom, earlier, work } = record.job;
-  if (task !== null && hasLanded(task)) {
-    const rest = ending.kind === "blocked"
-      ? `the rest of the job, because ${ending.reason}`
-      : "edits that could not be submitted";
-    await closeWithTask(delivery, task, clone === null ? [] : [rest]);
+  if (closing.do === "cancel") return null;
+  if (closing.do === "acknowledge" || !isDeadLetter(ending)) {
+    const usual = ending.kind === "approval" ? "it needs approval" : "it has landed";
+    tell("end", ending.kind === "incomplete" ? ending.reason! : usual);
     return null;
   }
-  // A dead letter's repair must not keep others from the task.
-  if (task !== null && round !== null) await delivery.renewClaim(0);
-  if (work === "failed" && editsFrom === null && earlier?.clone) {
-    await place.note({ type: "dropped" });
-  }
-  await noteChanges(delivery, task);
-  await place.note({ type: "closed", ending });
   await cleanUp(run.source);
+  const { publicReason } = closing;
   const prefix = ending.kind === "exhausted" ? "no attempt is left\ncaused by: " : "";
   const next = ending.command === null ? "" : `\nNext, run: ${ending.command}`;
   const error = new PermanentFailure(prefix + ending.reason + next);

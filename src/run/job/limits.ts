@@ -1,8 +1,10 @@
 /** Keeps the starts of a run for rules/limit.ts, and carries out its answer. */
+import { groupBy } from "../../platform/group-by.ts";
 import { backoffMs } from "../../queuefs/backoff.ts";
 import { Deferral } from "../../queuefs/worker/reason.ts";
 import type { Exit, Facts } from "../rules/decide.ts";
 import { type Excuse, excuseOf, type Start, streakOf } from "../rules/limit.ts";
+import { isHopeless } from "../rules/run-end.ts";
 import type { RunOptions } from "../base/options.ts";
 import { type JobRecord, keyOf, nameOf } from "../base/records.ts";
 import { messagesOf, type Run } from "../base/run.ts";
@@ -42,15 +44,14 @@ export function excuseFor({ night }: Run, record: JobRecord): Excuse | null {
   return failure ? excuseOf(failure, night) : null;
 }
 
-/** Whether every job has had all its tries with an agent that has never succeeded, or waits for such a job. */
-async function isHopeless(run: Run, { hasEverWorked }: Excuse): Promise<boolean> {
-  if (hasEverWorked || !run.options.worker?.untilEmpty) return false;
-  const tries = run.night.filter(({ ended }) => ended >= run.beganAt);
-  const { maxAttempts } = limitsOf(run.options);
-  return (await messagesOf(run)).map(nameOf).every((name) =>
-    run.waiting.isDeferred(name) ||
-    tries.filter(({ job }) => job === keyOf(name)).length >= maxAttempts
-  );
+async function hasNoHope(run: Run, excuse: Excuse): Promise<boolean> {
+  if (!run.options.worker?.untilEmpty) return false;
+  const tries = groupBy(run.night.filter(({ ended }) => ended >= run.beganAt), ({ job }) => job);
+  const jobs = (await messagesOf(run)).map(nameOf).map((name) => ({
+    isDeferred: run.waiting.isDeferred(name),
+    tries: tries.get(keyOf(name))?.length ?? 0,
+  }));
+  return isHopeless(excuse, jobs, limitsOf(run.options).maxAttempts);
 }
 
 /** Returns the error that gives the message back. It ends a run whose agent has never worked. */
@@ -63,7 +64,7 @@ export async function deferExcused(
   const { maxAttempts, patienceMs } = limitsOf(run.options);
   const recent = streakOf(run.night).filter(({ ended }) => ended >= run.beganAt);
   const { size } = new Set(recent.map(({ job }) => job));
-  if (size >= maxFailures || await isHopeless(run, excuse)) {
+  if (size >= maxFailures || await hasNoHope(run, excuse)) {
     run.drain(`${size} different jobs have failed in a row, the last with ${reason}`);
   }
   const end = hasEverWorked && patienceMs < Infinity

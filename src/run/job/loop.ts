@@ -1,14 +1,13 @@
 /** The loop of one delivery: read the facts, decide, act, and append to the record. */
-import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { systemClock } from "../../platform/clock.ts";
-import { withoutNotes } from "../../queuefs/note.ts";
 import { saveText } from "../base/logs.ts";
 import { takeHookWarnings } from "../clone/hooks.ts";
 import { FROM_LIST } from "../list/enqueue.ts";
-import { decide, defer, type Exit, type Facts, giveUp, progressOf } from "../rules/decide.ts";
+import { admit } from "../rules/admit.ts";
+import { type Action, decide, type Exit, type Facts, isExit, progressOf } from "../rules/decide.ts";
 import { newestTicket } from "../rules/task.ts";
 import { excuseFor, limitsOf } from "./limits.ts";
-import type { Delivery } from "./delivery.ts";
+import type { Delivery, Key } from "./delivery.ts";
 import { readJob } from "../base/job-text.ts";
 import { readDependencies, readParents, retryFollowers } from "./parents.ts";
 import { begin, repair, requeue, wait } from "./rounds.ts";
@@ -18,40 +17,34 @@ import { submit } from "./submit.ts";
 /** A replica may be behind, and `cancel` records its reason up to this long after it has stopped a ticket. */
 const LAG_MS = 2000;
 
-async function noteRetry({ run, record, message, readTask }: Delivery): Promise<void> {
-  const { token, manualRetries: retries = 0 } = message;
-  const { retry, ending } = record.job;
-  // A message without a token may lack the count too.
-  if (retries <= (retry?.retries ?? 0) && (token !== undefined || ending === null)) return;
+async function resume({ run, record, message, hasNote }: Delivery, { task }: Key): Promise<void> {
   await retryFollowers(run, record.id);
-  const hasNote = withoutNotes(message.text()) !== message.text();
-  const ticket = newestTicket(await readTask());
-  record.update({}, { type: "retried", retries, ticket, hasNote });
+  const retries = message.manualRetries ?? 0;
+  record.update({}, { type: "retried", retries, ticket: newestTicket(task), hasNote });
 }
 
 async function factsOf(
   { run, record: { id, job }, record, message, landing, show }: Delivery,
-  task: TaskStatusDocument | null,
+  { task, usedBy }: Key,
   parents: readonly string[],
+  taken: Facts["taken"],
 ): Promise<Facts> {
   const mayBegin = task === null && (job.work === "none" || job.work === "failed");
   return {
-    ...{ id, job, task, show, returns: message.attempts, limits: limitsOf(run.options) },
+    ...{ id, job, task, usedBy, taken, show },
+    returns: message.attempts,
+    retries: message.manualRetries ?? 0,
+    hasToken: message.token !== undefined,
+    limits: limitsOf(run.options),
     parents: mayBegin ? await readParents(run, landing, parents) : [],
     excuse: excuseFor(run, record),
     now: Date.now(),
   };
 }
 
-/** @throws {PermanentFailure} if the job's text or id cannot be used, and any fault */
-export async function deliver(delivery: Delivery): Promise<Exit> {
-  const { run, record, place, message, landing, signal, readTask } = delivery;
-  // Its owner may have ticked, closed or reworded it.
-  if (run.options.list && !run.listed.has(record.id) && message.text().includes(FROM_LIST)) {
-    return defer("a list that has it, or a cancel", { job: record.id });
-  }
-  if (!await place.enter()) return defer("another worker to leave its clone", null);
-  await noteRetry(delivery);
+/** Reads the job's text, and returns the ids that its `After:` lines name. */
+async function readText(delivery: Delivery): Promise<readonly string[]> {
+  const { run, record, message, landing, signal } = delivery;
   const isNew = !record.job.hasBegun && !run.waiting.isDeferred(record);
   const text = message.text();
   const after = await readDependencies(run, landing, { id: record.id, text, isNew }, signal);
@@ -59,49 +52,75 @@ export async function deliver(delivery: Delivery): Promise<Exit> {
   const { title } = readJob(record.id, text, after.lines);
   if (record.title !== title) record.update({ title });
   saveText(record, text);
+  return after.keys;
+}
 
-  const met = new Map<string, number>();
-  for (let task = await readTask();;) {
+/** Returns the key as it is afterwards, or null if it has to be read again. */
+async function act(delivery: Delivery, step: Action, key: Key, facts: Facts): Promise<Key | null> {
+  const { place, signal } = delivery;
+  const { task } = key;
+  switch (step.do) {
+    case "resume":
+      await resume(delivery, key);
+      return key;
+    case "adopt":
+      await place.note({ type: "adopted", task: task!.number });
+      return key;
+    case "begin":
+      await begin(delivery);
+      return key;
+    case "submit":
+      return await submit(delivery, key);
+    case "requeue":
+      return await requeue(delivery, task!, step.inNewClone);
+    case "recover":
+      await recover(delivery);
+      return null;
+    case "start":
+      await start(delivery, task, facts);
+      return null;
+    case "yield":
+      await place.note({ type: "submitted" });
+      return null;
+    case "repair":
+      await repair(delivery, task!, step.inNewClone);
+      return null;
+    case "wait":
+      await wait(delivery, step.inNewClone);
+      return null;
+    case "linger":
+      await systemClock.sleep(LAG_MS, signal);
+      return null;
+  }
+}
+
+/** @throws {PermanentFailure} if the job's text cannot be used, and any fault */
+export async function deliver(delivery: Delivery): Promise<Exit> {
+  const { run, record, place, message, signal, readKey } = delivery;
+  const isOffList = run.options.list !== undefined && !run.listed.has(record.id) &&
+    message.text().includes(FROM_LIST);
+  const admission = admit({ ...record, clone: await place.enter(), isOffList });
+  if (admission.do === "abandon") {
+    if (admission.hasCrashed) await recover(delivery, false);
+    await place.drop();
+  } else if (admission.do !== "enter") return admission;
+  const parents = await readText(delivery);
+
+  const taken: string[] = [];
+  for (let key = await readKey();;) {
     const { clone } = record.job;
     for (const warning of clone ? takeHookWarnings(clone) : []) delivery.tell("warn", warning);
-    const facts = await factsOf(delivery, task, after.keys);
+    const facts = await factsOf(delivery, key, parents, taken);
     const step = decide(facts);
-    const times = (met.get(progressOf(facts, step)) ?? 0) + 1;
-    met.set(progressOf(facts, step), times);
-    if (times === 3) return giveUp("failed", `the step "${step.do}" makes no progress`);
-    switch (step.do) {
-      case "begin":
-        // Nothing else makes a task with this key, so the origin is not read again.
-        await begin(delivery);
-        continue;
-      case "submit":
-        task = await submit(delivery, task);
-        continue;
-      case "recover":
-        await recover(place, record);
-        break;
-      case "start":
-        await start(delivery, task, facts);
-        break;
-      case "yield":
-        await place.note({ type: "submitted" });
-        break;
-      case "repair":
-        await repair(delivery, task!, step.inNewClone);
-        break;
-      case "wait":
-        await wait(delivery, step.inNewClone);
-        break;
-      case "requeue":
-        if (await requeue(delivery, task!, step.inNewClone)) break;
-        return defer("a repair of the branch", { key: record.id, task: task! });
-      default: {
-        const lacksReason = step.do === "give-up" && task?.state === "cancelled" && !task.ended?.by;
-        if (!lacksReason || times > 1) return step;
-        await systemClock.sleep(LAG_MS, signal);
-      }
+    if (isExit(step)) return step;
+    const isRepeat = taken.includes(progressOf(facts, step));
+    taken.push(progressOf(facts, step));
+    const known = await act(delivery, step, key, facts);
+    if (known === null && isRepeat) await systemClock.sleep(LAG_MS, signal);
+    key = known ?? await readKey();
+    // A cancel that came just before a new ticket has found nothing to withdraw.
+    if (key.task && newestTicket(key.task) !== newestTicket(facts.task)) {
+      await delivery.assertHeld();
     }
-    if (times > 1) await systemClock.sleep(LAG_MS, signal);
-    task = await readTask();
   }
 }

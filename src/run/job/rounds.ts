@@ -9,7 +9,7 @@ import { inClone } from "../clone/clones.ts";
 import type { Round } from "../rules/events.ts";
 import { isInConflict, newestTicket } from "../rules/task.ts";
 import type { CheckOptions } from "../base/options.ts";
-import type { Delivery } from "./delivery.ts";
+import type { Delivery, Key } from "./delivery.ts";
 import { REASONS } from "./withdrawal.ts";
 
 function landerOptions({ run }: Delivery): Omit<CheckOptions, "verifyCmd" | "verifyTimeout"> {
@@ -43,7 +43,7 @@ async function reopen({ place }: Delivery, task: TaskStatusDocument): Promise<Ta
   const reopened = await place.use((client) => client.reopen(task.number, { revive }))
     .catch((error) => isAgentqError(error, "task-taken") ? null : Promise.reject(error));
   if (reopened?.outcome === "reopened") return reopened;
-  await place.note({ type: "dropped" });
+  await place.drop();
   return null;
 }
 
@@ -73,19 +73,17 @@ export async function wait(delivery: Delivery, inNewClone: boolean): Promise<voi
   if (unchecked) tell("warn", "its task has landed, and no check ran on it");
 }
 
-/** Returns false if the task has to wait for a repair of the branch. */
 export async function requeue(
   delivery: Delivery,
   task: TaskStatusDocument,
   inNewClone: boolean,
-): Promise<boolean> {
-  const { place, readTask } = delivery;
+): Promise<Key> {
+  const { place, readKey } = delivery;
   if (inNewClone) await place.renewClone();
   await place.use((client) => client.land({ ...landerOptions(delivery), max: 1 }));
-  const now = await readTask();
-  if (newestTicket(now) !== newestTicket(task) || now?.needs !== task.needs) return true;
-  if (task.needs === "branch") return false;
+  const key = await readKey();
+  if (newestTicket(key.task) !== newestTicket(task) || key.task?.needs !== "requeue") return key;
   // `land` leaves a task that has to be rebased.
   if (await reopen(delivery, task)) await open(delivery, "rebase", task);
-  return true;
+  return await readKey();
 }

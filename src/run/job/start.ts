@@ -7,19 +7,17 @@ import { checksOf, startAgent } from "../agent/agent.ts";
 import { provideDependencies } from "../agent/dependencies.ts";
 import { promptOf } from "../agent/prompt.ts";
 import { PATCH_FILE } from "../clone/clones.ts";
-import { endOfStart, removeGitLocks, workIn } from "../clone/edits.ts";
-import type { Workplace } from "../clone/workplace.ts";
+import { endOfCrash, endOfStart, removeGitLocks, workIn } from "../clone/edits.ts";
 import { attemptOf, type Facts } from "../rules/decide.ts";
 import { isFresh } from "../rules/fold.ts";
 import { noteStart } from "./limits.ts";
-import type { JobRecord } from "../base/records.ts";
 import { RENEWAL_MS } from "../base/claims.ts";
 import type { Delivery } from "./delivery.ts";
 
-/** The agent's processes have ended, because the delivery has entered the clone. */
-export async function recover(place: Workplace, { job }: JobRecord): Promise<void> {
-  removeGitLocks(job.clone!);
-  await place.note(endOfStart(job, { outcome: { kind: "crashed" } }));
+/** @param isHeld the delivery has entered the clone, so the agent's processes have ended */
+export async function recover({ place, record: { job } }: Delivery, isHeld = true): Promise<void> {
+  if (isHeld) removeGitLocks(job.clone!);
+  await place.note(endOfCrash(job));
 }
 
 export async function start(
@@ -58,7 +56,7 @@ export async function start(
       if (isAgentqError(error, "command-not-started", "current-directory-gone")) {
         await place.note(endOfStart(record.job, { outcome: { kind: "interrupted" } }, before));
         // Nobody has worked here, and the branch may have fixed the cause by the next start.
-        if (isFresh(job)) await place.note({ type: "dropped" });
+        if (isFresh(job)) await place.drop();
       }
       throw error;
     });

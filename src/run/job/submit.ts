@@ -13,7 +13,7 @@ import { workOutsideHead } from "../clone/stray-work.ts";
 import { NO_CHANGE, type Stop } from "../rules/events.ts";
 import { newestTicket } from "../rules/task.ts";
 import { isFault } from "../base/faults.ts";
-import type { Delivery } from "./delivery.ts";
+import type { Delivery, Key } from "./delivery.ts";
 import { withTrailers } from "../base/ownership.ts";
 
 type Task = TaskStatusDocument | null;
@@ -72,17 +72,17 @@ function messageOf({ record }: Delivery, task: Task, isEdited: boolean): string 
   return withTrailers(message ?? record.title!, record);
 }
 
-/** Returns the task as it is afterwards. */
-export async function submit(delivery: Delivery, task: Task): Promise<Task> {
-  const { run: { options: { checks } }, record: { id: key, job }, place, readTask } = delivery;
+/** Returns the key as it is afterwards. */
+export async function submit(delivery: Delivery, known: Key): Promise<Key> {
+  const { task, replaces: again } = known;
+  const { run: { options: { checks } }, record: { id: key, job }, place, readKey } = delivery;
   const [clone, before] = [job.clone!, job.round?.ticket ?? null];
   const head = inClone(clone, (opened) => opened.head().oid);
   const isSubmitted = newestTicket(task) !== before;
-  const again = task === null && delivery.isRedone();
   const isEdited = await place.hasEdits();
   const message = messageOf(delivery, task, isEdited);
 
-  async function end(objection: Objection | null, now: Task): Promise<Task> {
+  async function end(objection: Objection | null, now: Key = known): Promise<Key> {
     const flags = { message: message?.split("\n", 1)[0], key, again, verifyCmd: checks?.verifyCmd };
     const stop = objection && { ...objection, command: spell("submit", flags, flagsFor(clone)) };
     const ticket = newestTicket(task);
@@ -91,20 +91,20 @@ export async function submit(delivery: Delivery, task: Task): Promise<Task> {
   }
 
   if (isSubmitted && !isEdited && task?.tickets.some(({ candidate }) => candidate === head)) {
-    return await end(null, task);
+    return await end(null);
   }
   const strays = isSubmitted ? [] : inClone(clone, (opened) => workOutsideHead(opened, task));
   if (strays.length > 0) {
     const reason = `nothing was submitted, because the agent left work in ${strays.join(", ")}`;
-    return await end({ kind: "strays", reason }, task);
+    return await end({ kind: "strays", reason });
   }
   const kept = isSubmitted ? [] : inClone(clone, keptAfterScrub);
   if (kept.length > 0) {
     const reason = `the agent has kept ${listPaths(kept)}, which the guard refuses. ` +
       "A submit would leave that out";
-    return await end({ kind: "question", reason }, task);
+    return await end({ kind: "question", reason });
   }
-  if (task === null && !isEdited && head === job.round?.tip) return await end(UNCHANGED, task);
+  if (task === null && !isEdited && head === job.round?.tip) return await end(UNCHANGED);
   await delivery.assertHeld();
   const call = () =>
     place.use((client) => client.submit({ ...checks, key, message, again, noWait: true }));
@@ -113,9 +113,9 @@ export async function submit(delivery: Delivery, task: Task): Promise<Task> {
       ? error
       : Promise.reject(error)
   );
-  const now = await readTask();
-  if (isAgentqError(result)) return await end(objectionOf(result, before, now), now);
-  if (result.ticket !== null && newestTicket(now) !== before) return await end(null, now);
+  const now = await readKey();
+  if (isAgentqError(result)) return await end(objectionOf(result, before, now.task), now);
+  if (result.ticket !== null && newestTicket(now.task) !== before) return await end(null, now);
   const detail = splitReport(result).body;
   return await end({ kind: "finding", reason: result.reason, detail }, now);
 }

@@ -5,7 +5,7 @@ import { forgetSubmissions } from "../clone/workplace.ts";
 import { hasLanded, isQueued, landsByItself } from "../rules/task.ts";
 import type { JobRecord } from "../base/records.ts";
 import { type Landing, taskOrNull } from "../base/landing.ts";
-import { isOwnTask } from "../base/ownership.ts";
+import { ownTask } from "../base/ownership.ts";
 
 /** The task of a dead letter stays open, so that a retry or a person can repair it. */
 export const REASONS = {
@@ -21,8 +21,8 @@ export async function withdraw(
   why: keyof typeof REASONS,
 ): Promise<TaskStatusDocument | null> {
   if (job.clone !== null) await forgetSubmissions(state, job.clone);
-  const task = await taskOrNull(landing, id);
-  if (task === null || !await isOwnTask(landing, task, token, job)) return null;
+  const task = await ownTask(landing, { id, token, job });
+  if (task === null) return null;
   const isOpen = why === "dead" ? landsByItself(task) : isQueued(task) || task.needs !== null;
   if (hasLanded(task) || !isOpen) return task;
   const { ticket, branch } = task;

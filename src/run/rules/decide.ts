@@ -18,7 +18,14 @@ export interface Facts {
   readonly job: Job;
   /** The message's `attempts`. All hosts share it, and it includes the deaths of workers. */
   readonly returns: number;
+  /** How often a person has retried the message. */
+  readonly retries: number;
+  readonly hasToken: boolean;
   readonly task: Task | null;
+  /** The number of another job's task that has the job's id as its key. */
+  readonly usedBy: number | null;
+  /** `progressOf` each step that this delivery has taken. */
+  readonly taken: readonly string[];
   readonly parents: readonly Parent[];
   /** For the job's last start. */
   readonly excuse: Excuse | null;
@@ -47,8 +54,13 @@ export type Exit =
   /** Withdraw the task, and make a dead letter. If the task has landed first, acknowledge instead. */
   | { do: "give-up"; ending: Ending; publicReason?: string };
 
-export type Step =
-  | Exit
+export type Action =
+  /** Store a person's retry, and bring the job's followers back. */
+  | { do: "resume" }
+  /** Store that the task is the job's. */
+  | { do: "adopt" }
+  /** Read the task again after a moment. */
+  | { do: "linger" }
   /** End the processes of an open start, measure its clone, and store `crashed`. */
   | { do: "recover" }
   /** Open a round on the job's text, in a new clone. */
@@ -58,6 +70,20 @@ export type Step =
   | { do: "submit" }
   /** Store `submitted`, because the agent has submitted before it failed. */
   | { do: "yield" };
+
+export type Step = Action | Exit;
+
+const EXITS: readonly Exit["do"][] = [
+  "retry",
+  "pause",
+  "halt",
+  "excuse",
+  "defer",
+  "acknowledge",
+  "give-up",
+];
+
+export const isExit = (step: Step): step is Exit => EXITS.some((name) => name === step.do);
 
 /** The death of a worker uses no attempt, and a conflict no repair. But a job has to end some time. */
 const MAX_DEATHS = 10;
@@ -172,6 +198,9 @@ function afterTask(task: Task, facts: Facts): Step {
     return { do: "wait", inNewClone: job.clone === null || job.work === "failed" };
   }
   if (claimedBy !== null) return defer(`${claimedBy} to repair its task`, wait);
+  if (needs === "branch" && timesTaken(facts, "requeue") > 0) {
+    return defer("a repair of the branch", wait);
+  }
   if (needs === "requeue" || needs === "branch") return { do: "requeue", inNewClone };
   if (needs === "parent") return defer("the task below its own to land", wait);
   // A repair that has begun is finished, even if it was the last one allowed.
@@ -183,8 +212,22 @@ function afterTask(task: Task, facts: Facts): Step {
   return giveUp("failed", `it has not landed: ${task.reason ?? state}`, show);
 }
 
+/** A message without a token may lack the count too. */
+const isRetried = ({ job: { retry, ending }, retries, hasToken }: Facts): boolean =>
+  retries > (retry?.retries ?? 0) || !hasToken && ending !== null;
+
+function usedId({ usedBy, hasToken }: Facts): string {
+  const proof = hasToken
+    ? "and is another job's"
+    : "and nothing shows that it is this job's, because the message has no token";
+  return `task ${usedBy} has used this id, ${proof}. Another job needs a new id, and a failed one needs a retry of its dead letter`;
+}
+
 function nextStep(facts: Facts): Step {
   const { job, task, parents } = facts;
+  if (isRetried(facts)) return { do: "resume" };
+  if (facts.usedBy !== null) return giveUp("failed", usedId(facts), facts.show);
+  if (task !== null && job.task !== task.number) return { do: "adopt" };
   if (job.work === "running") return { do: "recover" };
   const step = job.news && answer(job.news, facts);
   if (step) return step;
@@ -197,11 +240,23 @@ function nextStep(facts: Facts): Step {
 export function decide(facts: Facts): Step {
   const step = nextStep(facts);
   const needsAgent = ["begin", "repair", "start"].includes(step.do);
-  return needsAgent && facts.returns >= facts.limits.maxAttempts + MAX_DEATHS
-    ? giveUp("failed", `given up after ${facts.returns} attempts: its worker died`)
-    : step;
+  if (needsAgent && facts.returns >= facts.limits.maxAttempts + MAX_DEATHS) {
+    return giveUp("failed", `given up after ${facts.returns} attempts: its worker died`);
+  }
+  if (timesTaken(facts, step.do) === 2) {
+    return giveUp("failed", `the step "${step.do}" makes no progress`);
+  }
+  // `cancel` records its reason a moment after it has stopped a ticket.
+  const lacksReason = facts.task?.state === "cancelled" && !facts.task.ended?.by;
+  const lingers = step.do === "give-up" && lacksReason && timesTaken(facts, "linger") === 0;
+  return lingers ? { do: "linger" } : step;
 }
 
-/** A delivery gives its job up when it meets the same text for the third time. A new event alone is no progress. */
-export const progressOf = ({ job, task }: Facts, step: Step): string =>
+/** It is the same for a step that is repeated in vain. A new event alone is no progress. */
+export const progressOf = ({ job, task }: Facts, step: Pick<Step, "do">): string =>
   JSON.stringify([step.do, job.runs, newestTicket(task), task?.state, task?.needs]);
+
+function timesTaken(facts: Facts, name: Step["do"]): number {
+  const progress = progressOf(facts, { do: name });
+  return facts.taken.filter((one) => one === progress).length;
+}

@@ -10,6 +10,8 @@ export interface Task {
   readonly onBranch: boolean | null;
   readonly claimedBy: string | null;
   readonly endedAt: number | null;
+  /** Who has cancelled it, and why. */
+  readonly ended?: { readonly by: string | null; readonly reason: string | null } | null;
   readonly tickets: readonly {
     readonly ticket: number;
     readonly candidate: string;

@@ -4,7 +4,8 @@ import type { DeadLetter } from "../../queuefs/contract.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
 import { isFree } from "../clone/clones.ts";
 import { type Landing, taskOrNull } from "../base/landing.ts";
-import { isOwnTask, isTaskOfTitle } from "../base/ownership.ts";
+import { isTaskOfTitle, stampOf } from "../base/ownership.ts";
+import { isOwn } from "../rules/owner.ts";
 import type { Place } from "../rules/view.ts";
 import { type JobName, type JobRecord, keyOf, nameOf } from "../base/records.ts";
 import { lettersOf, messagesOf, type Queues } from "../base/run.ts";
@@ -93,8 +94,9 @@ export async function addTasks(
     if (task?.key !== id) continue;
     // Without a record or a token, only the worker that has acknowledged the job could tell.
     const job = record?.job ?? { task: null, hasBegun: task.updatedAt >= since };
-    const isOwn = token === undefined ? job.hasBegun : await isOwnTask(landing, task, token, job);
-    const isListed = !isOwn && listed !== undefined && await isTaskOfTitle(landing, task, listed);
-    entry.task = isOwn || isListed ? task : null;
+    const stamp = token === undefined ? "none" : await stampOf(landing, task, { token, job });
+    const belongs = isOwn(stamp, job) ||
+      listed !== undefined && await isTaskOfTitle(landing, task, listed);
+    entry.task = belongs ? task : null;
   }
 }

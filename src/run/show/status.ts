@@ -1,18 +1,14 @@
 /** `run --status`: each job of some queues. It changes nothing. */
 import * as z from "zod/mini";
 import { AgentqError } from "../../errors.ts";
-import {
-  createContext,
-  repositoryOpener,
-  type Settings,
-} from "../../landing/client/call/context.ts";
+import type { Settings } from "../../landing/client/call/context.ts";
 import { clientOptions, text, validate } from "../../landing/client/call/options.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { checkArgument } from "../../queuefs/arguments.ts";
 import type { QueueBackend } from "../../queuefs/contract.ts";
 import { checkQueueList, quoted } from "../../queuefs/names.ts";
 import { KEPT_MS } from "../base/logs.ts";
-import { SILENT } from "../base/source.ts";
+import { withContext } from "../base/source.ts";
 import { withLanding } from "../base/landing.ts";
 import { recordsOfQueues } from "../base/records.ts";
 import { addTasks, type Entry, listJobs } from "./listing.ts";
@@ -85,18 +81,12 @@ export async function runStatus(
   validate(statusOptions, options, "options");
   const { id, ...settings } = options;
   const queues = checkQueueList([queue].flat());
-  const opener = repositoryOpener(options.repo);
-  try {
-    const context = createContext(settings, opener, new AbortController().signal, SILENT);
-    const records = recordsOfQueues(context.stateDirectory, backend, queues);
-    const all = await listJobs({ backend, queues }, records);
-    const entries = id === undefined ? all : named(all, id);
-    await addTasksOfTargets(
-      settings,
-      entries.filter(({ place }) => place !== "pending" && place !== "here"),
-    );
-    return documentOf(reportsOf(entries));
-  } finally {
-    opener.close();
-  }
+  const state = await withContext(settings, ({ stateDirectory }) => stateDirectory);
+  const all = await listJobs({ backend, queues }, recordsOfQueues(state, backend, queues));
+  const entries = id === undefined ? all : named(all, id);
+  await addTasksOfTargets(
+    settings,
+    entries.filter(({ place }) => place !== "pending" && place !== "here"),
+  );
+  return documentOf(reportsOf(entries));
 }

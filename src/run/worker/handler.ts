@@ -7,12 +7,14 @@ import { Deferral, failureReason, isPermanent, PauseRequest } from "../../queuef
 import { wasCancelled } from "../../queuefs/worker/renewal.ts";
 import type { Handler, HandlerContext } from "../../queuefs/worker/types.ts";
 import { pruneLogs } from "../base/logs.ts";
-import { type Delivery, openDelivery, UsedId } from "../job/delivery.ts";
-import { acknowledge, closeCancelled, giveUp } from "../job/endings.ts";
+import { type Delivery, openDelivery } from "../job/delivery.ts";
+import { close } from "../job/endings.ts";
 import { digestOf } from "../base/job-text.ts";
 import { deliver } from "../job/loop.ts";
-import { type Exit, giveUp as failure } from "../rules/decide.ts";
-import { createFaults } from "../base/faults.ts";
+import { type Exit, giveUp } from "../rules/decide.ts";
+import { dropsClone } from "../rules/ending.ts";
+import { answerFault, NO_FAULTS } from "../rules/run-end.ts";
+import { isOutage } from "../base/faults.ts";
 import { deferExcused } from "../job/limits.ts";
 import { eventsInSlots, takeOverSlot } from "./old-slots.ts";
 import { type HeldRecord, holdRecord, type JobName, labelOf, nameOf } from "../base/records.ts";
@@ -21,14 +23,13 @@ import type { Run } from "../base/run.ts";
 /** Returns what the worker is to get, which is null for an acknowledgement. */
 async function perform(delivery: Delivery, exit: Exit): Promise<Error | null> {
   const { run, record } = delivery;
+  // A cancel may have ended the task first.
+  if (exit.do === "give-up") await delivery.assertHeld();
+  if (dropsClone(record.job, exit)) await delivery.place.drop();
   switch (exit.do) {
     case "acknowledge":
-      await acknowledge(delivery, exit.task);
-      return null;
     case "give-up":
-      // A cancel may have ended the task first.
-      await delivery.assertHeld();
-      return await giveUp(delivery, exit);
+      return await close(delivery, exit);
     case "retry":
       return new Error(exit.reason);
     case "pause": {
@@ -73,21 +74,14 @@ async function attempt(run: Run, message: Message, context: HandlerContext): Pro
   try {
     const exit = await deliver(delivery).catch((error) => {
       if (!isPermanent(error) && !isAgentqError(error, "payload-invalid")) throw error;
-      return failure(
-        "failed",
-        failureReason(error),
-        error instanceof UsedId ? delivery.show : null,
-      );
+      return giveUp("failed", failureReason(error));
     });
     const answer = await perform(delivery, exit);
-    const { work, editsFrom, ending, clone } = record.job;
-    const isUseless = work === "failed" && editsFrom === null && ending === null && clone !== null;
-    if (isUseless) await delivery.place.note({ type: "dropped" });
     quietly(() => release(record, answer, true));
     return answer;
   } catch (error) {
     try {
-      if (wasCancelled(context.signal)) await closeCancelled(delivery);
+      if (wasCancelled(context.signal)) await close(delivery, { do: "cancel" });
     } finally {
       quietly(() => release(record, error, false));
     }
@@ -101,7 +95,7 @@ async function attempt(run: Run, message: Message, context: HandlerContext): Pro
 /** @param stop ends the run */
 export function createHandler(run: Run, stop: () => void): Handler<Message> {
   const { options, waiting } = run;
-  const faults = createFaults();
+  let faults = NO_FAULTS;
   let running = 0;
 
   /** Returns the error that gives the message back without using an attempt. */
@@ -111,9 +105,11 @@ export function createHandler(run: Run, stop: () => void): Handler<Message> {
       isAgentqError(error, "interrupted") && run.starts.isSpent();
     if (context.stopping!.aborted) return context.stopping!.reason;
     if (isForTheWorker) return error;
-    const answer = faults.note(labelOf(job), error);
-    if (answer === "pause") return new PauseRequest(failureReason(error));
-    if (answer === "lasting" && options.worker?.untilEmpty && running === 1) stop();
+    const mayEnd = Boolean(options.worker?.untilEmpty) && running === 1;
+    const answer = answerFault(faults, { job: labelOf(job), isOutage: isOutage(error), mayEnd });
+    faults = answer.faults;
+    if (answer.do === "pause") return new PauseRequest(failureReason(error));
+    if (answer.do === "end") stop();
     return waiting.defer(job, `it waits for the end of a fault: ${failureReason(error)}`, null);
   }
 
@@ -125,7 +121,7 @@ export function createHandler(run: Run, stop: () => void): Handler<Message> {
       .catch((error) => afterFault(job, error, context));
     running--;
     if (answer === null || isPermanent(answer)) {
-      faults.clear();
+      faults = NO_FAULTS;
       waiting.forget(job);
     }
     if (answer === null) return;

@@ -6,8 +6,8 @@ import type { ClientOptions } from "../../landing/client/call/options.ts";
 import type { QueueBackend } from "../../queuefs/contract.ts";
 import { withNote } from "../../queuefs/note.ts";
 import { logPathOf } from "../base/logs.ts";
-import { taskOrNull, withLanding } from "../base/landing.ts";
-import { isOwnTask } from "../base/ownership.ts";
+import { withLanding } from "../base/landing.ts";
+import { ownTask } from "../base/ownership.ts";
 import { retryFollowers } from "../job/parents.ts";
 import { hasLanded } from "../rules/task.ts";
 import { amend, recordsOfQueues } from "../base/records.ts";
@@ -31,11 +31,11 @@ export async function sendBack(
   const letter = (await backend.failed.list(queue)).findLast((one) => one.id === id);
   // A person can land a dead letter by the command that it names. The retry of any other needs no origin.
   if (letter && !record.job.ending?.command) return false;
-  const task = await withLanding(settings, record.target ?? {}, async (landing) => {
-    const task = await taskOrNull(landing, id);
-    const job = { task: record.job.task, hasBegun: false };
-    return task && await isOwnTask(landing, task, record.token, job) ? task : null;
-  }).catch((error) => letter && isAgentqError(error) ? null : Promise.reject(error));
+  const task = await withLanding(
+    settings,
+    record.target ?? {},
+    (landing) => ownTask(landing, record),
+  ).catch((error) => letter && isAgentqError(error) ? null : Promise.reject(error));
   if (task === null || letter && hasLanded(task)) return false;
   if (hasLanded(task)) {
     throw new AgentqError("job-landed", `job ${id} has landed, and was not reverted`, {

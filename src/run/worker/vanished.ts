@@ -6,11 +6,10 @@ import { quietly } from "../../platform/quietly.ts";
 import { failureReason } from "../../queuefs/worker/reason.ts";
 import { endProcesses } from "../clone/processes.ts";
 import { inClone, isFree } from "../clone/clones.ts";
-import { endOfStart } from "../clone/edits.ts";
+import { endOfCrash } from "../clone/edits.ts";
 import { hasBeenAt } from "../clone/stray-work.ts";
 import { forgetSubmissions } from "../clone/workplace.ts";
-import { taskOrNull } from "../base/landing.ts";
-import { isOwnTask } from "../base/ownership.ts";
+import { ownTask } from "../base/ownership.ts";
 import { withdraw } from "../job/withdrawal.ts";
 import type { NewEvent } from "../rules/events.ts";
 import { landsByItself, type Task } from "../rules/task.ts";
@@ -21,10 +20,10 @@ import { recordsOf, type Run } from "../base/run.ts";
 
 /** Returns the job's own task. A ticket that somebody else has made or approved since is theirs to decide. */
 async function abandon({ landing, source }: Run, record: JobRecord): Promise<Task | null> {
-  const { id, token, job, job: { clone } } = record;
+  const { clone } = record.job;
   if (clone !== null) await endProcesses(clone).then(() => forgetSubmissions(source.state, clone));
-  const task = await taskOrNull(landing, id);
-  if (task === null || !await isOwnTask(landing, task, token, job)) return null;
+  const task = await ownTask(landing, record);
+  if (task === null) return null;
   const isLeftOver = clone !== null && fs.existsSync(join(clone, ".git")) && landsByItself(task) &&
     !task.tickets.some(({ reason }) => reason === REASONS.approval) &&
     inClone(clone, (opened) => hasBeenAt(opened, [task.tickets.at(-1)!.candidate]));
@@ -35,7 +34,7 @@ async function close(run: Run, record: JobRecord, place: Letter | "gone"): Promi
   const { job } = record;
   const task = await abandon(run, record);
   const events: NewEvent[] = [];
-  if (job.work === "running") events.push(endOfStart(job, { outcome: { kind: "crashed" } }));
+  if (job.work === "running") events.push(endOfCrash(job));
   if (task !== null) events.push({ type: "adopted", task: task.number });
   amend(record, [...events, { type: "closed", ending: endingOf(job, place, task, run.beganAt) }]);
 }

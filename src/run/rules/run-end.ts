@@ -1,0 +1,86 @@
+/** When a run ends although its queues are not empty. */
+import type { Wait } from "./decide.ts";
+import type { Excuse } from "./limit.ts";
+import { isQueued, newestTicket, type Task } from "./task.ts";
+
+/** The starts of a run. Each counts, because even a failed one may have cost money. */
+export interface Spending {
+  readonly starts: number;
+  readonly usd: number;
+  /** A start has ended without reporting its cost. */
+  readonly hasUnknownCost: boolean;
+}
+
+/** The cap that allows no further start. */
+export function capReached(
+  { starts, usd, hasUnknownCost }: Spending,
+  { maxRuns, maxCost }: { readonly maxRuns: number; readonly maxCost: number },
+): "unknown-cost" | "cost" | "starts" | null {
+  if (hasUnknownCost && maxCost < Infinity) return "unknown-cost";
+  if (usd >= maxCost) return "cost";
+  return starts >= maxRuns ? "starts" : null;
+}
+
+/** A message that no worker holds. */
+export interface Pending {
+  readonly isDue: boolean;
+  readonly wait: Wait | null;
+  /** The task of `wait` as it is now, if it is still open. */
+  readonly task: Task | undefined;
+}
+
+/** The task moves without another job or a person. */
+const isMoving = (task: Task): boolean => isQueued(task) || task.claimedBy !== null;
+
+const hasMoved = (before: Task, now: Task | undefined): boolean =>
+  now === undefined || newestTicket(now) !== newestTicket(before) || now.needs !== before.needs ||
+  isMoving(before) && !isMoving(now);
+
+/**
+ * `stuck` means that only waiting jobs remain, and that nothing can release them.
+ * @param queued the ids of all messages
+ */
+export function outlookOf(
+  pending: readonly Pending[],
+  queued: ReadonlySet<string>,
+  isBusy: boolean,
+): "take" | "wait" | "stuck" {
+  const free = pending.filter(({ wait, task }) =>
+    wait === null || ("job" in wait ? !queued.has(wait.job) : hasMoved(wait.task, task))
+  );
+  if (free.some(({ isDue }) => isDue)) return "take";
+  const mayChange = isBusy || free.length > 0 || pending.some(({ task }) => task && isMoving(task));
+  return mayChange || pending.length === 0 ? "wait" : "stuck";
+}
+
+/** Whether every job has had all its tries with an agent that has never succeeded, or waits for such a job. */
+export const isHopeless = (
+  { hasEverWorked }: Excuse,
+  jobs: readonly { readonly isDeferred: boolean; readonly tries: number }[],
+  maxAttempts: number,
+): boolean =>
+  !hasEverWorked && jobs.every(({ isDeferred, tries }) => isDeferred || tries >= maxAttempts);
+
+/** The faults of the machine or the origin since a job last ended. */
+export interface Faults {
+  readonly byJob: ReadonlyMap<string, number>;
+  readonly deferrals: number;
+}
+
+export const NO_FAULTS: Faults = { byJob: new Map(), deferrals: 0 };
+
+/** After this many pauses, the job steps back, because the fault may concern only its own change. */
+const MAX_PAUSES = 2;
+
+/** A deferral that follows another also ends the run, if it `mayEnd`. */
+export function answerFault(
+  before: Faults,
+  fault: { readonly job: string; readonly isOutage: boolean; readonly mayEnd: boolean },
+): { do: "pause" | "defer" | "end"; faults: Faults } {
+  if (fault.isOutage) return { do: "pause", faults: before };
+  const count = (before.byJob.get(fault.job) ?? 0) + 1;
+  const byJob = new Map(before.byJob).set(fault.job, count);
+  if (count <= MAX_PAUSES) return { do: "pause", faults: { ...before, byJob } };
+  const deferrals = before.deferrals + 1;
+  return { do: deferrals > 1 && fault.mayEnd ? "end" : "defer", faults: { byJob, deferrals } };
+}
