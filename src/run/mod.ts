@@ -16,6 +16,8 @@ import { openCache } from "./base/cache.ts";
 import { cleanUp } from "./clone/cleanup.ts";
 import { clientIn, sourceOf, withContext } from "./base/source.ts";
 import { enqueueList } from "./list/enqueue.ts";
+import { readHistory } from "./list/history.ts";
+import { warningOfNeighbours } from "./list/neighbours.ts";
 import type { RunDocument } from "./rules/document.ts";
 import { summarize } from "./show/summary.ts";
 import { checkedBranch } from "./worker/checked-branch.ts";
@@ -126,12 +128,17 @@ async function prepare(
   };
   const landing = { use: clientIn(cache, clientOptions), withOrigin: cache.withOrigin };
   const drain = (why: string): void => draining.abort(why);
+  const history = options.list ? await readHistory({ source, cache, target }, signal) : null;
   const listed = options.list
     ? await enqueueList({ ...queues, source }, landing, options)
     : new Map();
+  const listName = options.list?.source?.name;
+  const warning = listName && await warningOfNeighbours(context, listName, target.branch);
+  if (warning) options.onProgress?.({ kind: "warn", text: warning });
   const seen = (await messagesOf(queues)).map((one) => ({ ...nameOf(one), token: one.token }));
   return {
     ...{ ...queues, adapter, source, target, cache, clientOptions, landing, listed, drain },
+    history,
     beganAt: Date.now(),
     options: { ...options, agent: how },
     waiting: createWaiting(queues, landing),

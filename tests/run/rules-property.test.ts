@@ -22,6 +22,8 @@ const EVENTS = [
   event("cloned", { path: "A" }),
   event("started", { digest: null }),
   event("adopted", { task: 0 }),
+  event("postponed", { after: ["p"] }),
+  event("updated", { to: { tip: "1", tree: "tree" } }),
   event("closed", { ending: { kind: "failed", reason: "why", command: null } }),
   ...["job", "conflict", "refusal", "rebase"].map((cause) =>
     open(cause, cause === "job" ? null : 0, "0")
@@ -60,6 +62,8 @@ function play(past, seed) {
     if (step.do === "give-up" || step.do === "acknowledge") return step;
     if (step.inNewClone || step.do === "begin") add(event("cloned", { path: `clone${count}` }));
     if (step.do === "begin") add(open("job", null, String(tip)));
+    else if (step.do === "update") add(event("updated", { to: null }));
+    else if (step.do === "postpone") add(event("postponed", { after: step.after }));
     else if (step.do === "adopt") add(event("adopted", { task: 0 }));
     else if (step.do === "recover") add(ended("crashed"));
     else if (step.do === "yield") add(event("submitted"));

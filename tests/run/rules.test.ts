@@ -4,7 +4,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { decide } from "../../src/run/rules/decide.ts";
-import { NO_CHANGE } from "../../src/run/rules/events.ts";
+import { heldBy, NO_CHANGE, NOT_NEEDED } from "../../src/run/rules/letters.ts";
 import { clonesOf, fold } from "../../src/run/rules/fold.ts";
 import { excuseOf } from "../../src/run/rules/limit.ts";
 import { viewOf } from "../../src/run/rules/view.ts";
@@ -26,6 +26,11 @@ const conflicts = (
 const inConflict = (count) => task("repair", ...Array(count).fill("conflict"));
 const failedThrice = task("repair", "failed", "failed", "failed");
 const tried = [JSON.stringify(["requeue", 1, 0, "failed", "branch"])];
+const said = (
+  report,
+) => [event("started"), event("ended", { report, changed: false, newFiles: [] })];
+const asked = (...after) => said({ outcome: { kind: "blocked", words: "words", after } });
+const waited = [...begun, ...asked("p"), event("postponed", { after: ["p"] })];
 const excuse = { since: 0, failures: 1, hasEverWorked: true };
 const limits = (more) => ({ limits: { maxAttempts: 5, maxRepairs: 2, patienceMs: 9, ...more } });
 const after = (more) => ({
@@ -73,16 +78,16 @@ const STEPS = {
   "too many deaths, but landed": [[], task(null, "landed"), { returns: 15 }, "acknowledge"],
   "a limit": [[...begun, ...ran("limit")], null, {}, "pause"],
   "a bad login": [[...begun, ...ran("login")], null, { returns: 4 }, "halt"],
-  "after a bad login": [[...begun, ...ran("login"), fault], null, {}, "start"],
-  "after a limit": [[...begun, ...ran("limit"), out], null, {}, "start"],
-  "after a stop with edits": [[...begun, ...ran("interrupted"), fault], null, {}, "start"],
-  "after a stop without": [[...begun, ...ran("interrupted", false), fault], null, {}, "start"],
+  "after a bad login": [[...begun, ...ran("login"), fault], null, {}, "update"],
+  "after a limit": [[...begun, ...ran("limit"), out], null, {}, "update"],
+  "after a stop with edits": [[...begun, ...ran("interrupted"), fault], null, {}, "update"],
+  "after a stop without": [[...begun, ...ran("interrupted", false), fault], null, {}, "update"],
   "a block": [[...begun, ...ran("blocked"), fault], null, {}, "blocked"],
   "its answer": [
     [...begun, ...ran("blocked"), closed("blocked"), retried(true)],
     null,
     {},
-    "start",
+    "update",
   ],
   "a refusal": [sent, task("repair", "failed"), {}, "repair"],
   "a third refusal": [twice, failedThrice, {}, "failed"],
@@ -125,7 +130,7 @@ const STEPS = {
     [...done, stop("question"), closed("held"), retried(true)],
     null,
     {},
-    "start",
+    "update",
   ],
   "no change": [[...done, stop("unchanged")], null, {}, "no-change"],
   "no change in a repair": [
@@ -141,8 +146,39 @@ const STEPS = {
   "a task that the record lacks": [[], { ...task(null, "queued"), number: 1 }, {}, "adopt"],
   "a parent in the queue": [[], null, after({ isInQueue: true }), "defer"],
   "a parent that has landed": [[], null, after({ task: task(null, "landed") }), "begin"],
-  "a parent without a change": [[], null, after({ letter: NO_CHANGE }), "begin"],
-  "a parent that has failed": [[], null, after({ letter: "exit status 65" }), "failed"],
+  "a parent without a change": [[], null, after({ letter: NO_CHANGE }), "follows"],
+  "a parent that is not needed": [[], null, after({ letter: `${NOT_NEEDED}: why` }), "begin"],
+  "a parent that waits for the job": [
+    [],
+    null,
+    after({ isInQueue: true, isCircular: true }),
+    "blocked",
+  ],
+  "a wait": [[...begun, ...asked("p")], null, {}, "postpone"],
+  "a wait for an unlisted id": [[...begun, ...asked("p", "x")], null, {}, "blocked"],
+  "a wait for itself": [[...begun, ...asked("job")], null, {}, "blocked"],
+  "a wait that repeats": [[...waited, ...begun, ...asked("p")], null, {}, "blocked"],
+  "a wait for a further item": [[...waited, ...begun, ...asked("p", "q")], null, {}, "postpone"],
+  "a wait in a repair": [
+    [...sent, open("refusal", 0, "1"), ...asked("p")],
+    task("repair", "failed"),
+    {},
+    "blocked",
+  ],
+  "the end of a wait": [waited, null, {}, "begin"],
+  "an update that the edits have prevented": [
+    [...begun, ...ran("limit"), out, event("updated", { to: null })],
+    null,
+    {},
+    "start",
+  ],
+  "a job that is not needed": [
+    [...begun, ...said({ outcome: { kind: "done" }, notNeeded: "why" }), stop("unchanged")],
+    null,
+    {},
+    "not-needed",
+  ],
+  "a parent that has failed": [[], null, after({ letter: "exit status 65" }), "follows"],
   "a parent that was reverted": [[], null, after({ task: task(null, "reverted") }), "failed"],
   "an unknown parent": [[], null, after({}), "failed"],
 };
@@ -214,6 +250,7 @@ const VIEWS = [
   [[closed("undone")], "gone", landed, "removed removed"],
   [[closed("failed")], "gone", undefined, "removed removed"],
   [[], letter(NO_CHANGE), undefined, "no-change dead-letter"],
+  [[], letter(heldBy("p", "is blocked")), undefined, "waiting dead-letter"],
   [[], letter("the agent is blocked"), undefined, "needs-person dead-letter"],
   [[], letter("x"), { ...landed, endedAt: 1 }, "failed dead-letter"],
   [[], "gone", landed, "landed landed"],

@@ -22,7 +22,7 @@ import { secretsIn } from "../../secrets/known-secrets.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
 import { withoutOrders } from "../base/job-text.ts";
 import type { Outcome, Report } from "../rules/events.ts";
-import { blockedWith, takeBlockedText, takeText } from "./answers.ts";
+import { blockedWith, takeAnswers, takeText, wordsIn } from "./answers.ts";
 import { activationIn } from "./environment.ts";
 import { inClone, MESSAGE_FILE } from "../clone/clones.ts";
 import { logPathOf, openLog } from "../base/logs.ts";
@@ -94,11 +94,12 @@ function outcomeOf(error: unknown, { signal, stopping }: HandlerContext): Outcom
 
 /** Adds what the agent has left for us in its clone, whatever its program. */
 function withFiles(report: Report, clone: string, redact: (text: string) => string): Report {
-  const words = takeBlockedText(clone);
+  const { blocked, notNeeded } = takeAnswers(clone);
   const text = takeText(join(clone, MESSAGE_FILE))?.replace(/\r\n?/g, "\n").trim();
   // The message would be published, so one with a secret is not used.
   if (text && redact(text) === text) report = { ...report, message: withoutOrders(text) };
-  if (words !== null) return { ...report, outcome: blockedWith(redact(words)) };
+  if (blocked !== null) return { ...report, outcome: blockedWith(redact(blocked)) };
+  if (notNeeded !== null) report = { ...report, notNeeded: wordsIn(redact(notNeeded)) };
   // The search for the repository would go on in the folders above.
   if (report.outcome.kind !== "done" || fs.existsSync(join(clone, ".git"))) return report;
   const reason = "the agent has deleted its .git";
@@ -147,7 +148,7 @@ export async function startAgent(
     },
   });
   // A worker may have died before it could read the last one.
-  takeBlockedText(clone);
+  takeAnswers(clone);
   log.mark(`start ${job.runs}`);
   let [exit, ending]: [Outcome, string] = [{ kind: "done" }, "exit status 0"];
   let status: number | null = 0;

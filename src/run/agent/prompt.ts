@@ -6,7 +6,7 @@ import {
 } from "../../landing/client/commands/presentation.ts";
 import type { ResultDocument, TaskDocument } from "../../landing/client/commands/schemas.ts";
 import { isJson } from "../../queuefs/note.ts";
-import { BLOCKED_FILE, MESSAGE_FILE, PATCH_FILE } from "../clone/clones.ts";
+import { BLOCKED_FILE, MESSAGE_FILE, NOT_NEEDED_FILE, PATCH_FILE } from "../clone/clones.ts";
 import type { Outcome, Stop } from "../rules/events.ts";
 import type { Job } from "../rules/fold.ts";
 
@@ -14,6 +14,12 @@ const RULES: readonly string[] = [
   "When you exit, all files in this directory are submitted for you, so delete scratch files. Unless this prompt asks for it, you need not commit or run agentq, even if the project's instructions say so. Do not push.",
   `If you cannot finish, write why, or your question, into the file ${BLOCKED_FILE} here. Then nothing lands.`,
 ];
+
+const IF_NOT_NEEDED =
+  `If the job is done already, change nothing, and write why into the file ${NOT_NEEDED_FILE} here.`;
+
+const OLDER_FILES =
+  "This directory may lack the branch's newest changes, because your own are in their way. They are merged after you exit.";
 
 /** The reports of these refusals only name steps that are not the agent's. */
 const UNINFORMATIVE: readonly string[] = [REASONS.merge, REASONS.cancelled, REASONS.approval];
@@ -39,7 +45,10 @@ const afterStop = ({ kind, reason, detail }: Stop): string =>
     .filter(Boolean).join("\n");
 
 interface Situation extends Pick<Job, "round" | "stop" | "pause"> {
+  readonly files?: Job["files"];
   readonly hasPatch: boolean;
+  /** What the agent is told of its list. */
+  readonly outline?: readonly string[];
   readonly checks?: readonly string[];
 }
 
@@ -48,7 +57,7 @@ interface Situation extends Pick<Job, "round" | "stop" | "pause"> {
  * comments to a shell and easy to drop. JSON gets none.
  */
 export function promptOf(
-  { round, stop, pause, hasPatch, checks = [] }: Situation,
+  { round, stop, pause, files, hasPatch, outline = [], checks = [] }: Situation,
   text: string,
   notes = "",
 ): string {
@@ -57,9 +66,12 @@ export function promptOf(
   if (isJson(job)) return job;
   const lines = [
     ...pause ? afterPause(pause).split("\n") : [],
+    ...files === "older" ? [OLDER_FILES] : [],
     ...hasPatch ? [EARLIER_EDITS] : [],
     ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
+    ...outline,
     ...checks.map((check) => `Your change must pass this check: ${check.replaceAll("\n", "; ")}`),
+    ...briefing === "" ? [IF_NOT_NEEDED] : [],
     ...RULES,
   ].map((line) => `# agentq: ${line}\n`);
   return `${job}${job.endsWith("\n") ? "" : "\n"}\n${lines.join("")}`;

@@ -12,6 +12,7 @@ import type { Settings } from "../../landing/client/call/context.ts";
 import type { CommandHandlerOptions } from "../../queuefs/command-handler.ts";
 import type { WorkerOptions } from "../../queuefs/worker.ts";
 import type { Client } from "../../landing/client/commands/mod.ts";
+import type { ListSource } from "../rules/list-source.ts";
 import type { RunDocument } from "../rules/document.ts";
 
 /**
@@ -30,9 +31,18 @@ export type CheckOptions = Pick<
   "verifyCmd" | "verifyTimeout" | "leaseTtl" | "poll" | "jobs" | "noTicketCommands"
 >;
 
+/** A job of a list. `readList` describes the fields. */
+export interface ListItem {
+  readonly id: string;
+  readonly text: string;
+  readonly line?: number | undefined;
+  readonly plainTitle?: string | undefined;
+  readonly fields?: string | undefined;
+}
+
 export interface RunOptions extends Settings {
   /** Creates the queue if needed, enqueues the jobs that are new, and runs until none can go on. See `readList`. */
-  readonly list?: readonly { readonly id: string; readonly text: string }[] | undefined;
+  readonly list?: (readonly ListItem[] & { readonly source?: ListSource }) | undefined;
   /** How often a job's refusal goes back to the agent. Defaults to 2. */
   readonly repairs?: number | undefined;
   /** Ends the run after this many starts of the agent, repairs included. */
@@ -58,7 +68,15 @@ const part = z.optional(z.looseObject({}));
 const runOptions = z.strictObject({
   ...clientOptions.shape,
   list: z.optional(
-    z.array(z.looseObject({ id: text, text })).check(
+    z.array(
+      z.looseObject({
+        id: text,
+        text,
+        line: z.optional(z.int()),
+        plainTitle: z.optional(text),
+        fields: z.optional(text),
+      }),
+    ).check(
       z.refine((jobs) => new Set(jobs.map(({ id }) => id)).size === jobs.length, "repeats an id"),
     ),
   ),

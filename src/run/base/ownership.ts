@@ -7,6 +7,7 @@ import type { TaskStatusDocument } from "../../landing/client/commands/presentat
 import { hash } from "../../platform/hash.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Job } from "../rules/fold.ts";
+import type { MarkedCommit } from "../rules/history.ts";
 import { isOwn, type Stamp } from "../rules/owner.ts";
 import { type Landing, taskOrNull } from "./landing.ts";
 
@@ -20,16 +21,26 @@ export interface Stamped {
   readonly id: string;
   readonly token: string;
   readonly title?: string | undefined;
+  readonly plainTitle?: string | undefined;
 }
 
 const digestOf = (title: string): string => hash("sha256", title).slice(0, 12);
 
 /** The agent may choose the commit's title, so the digest records the job's own. */
-const trailersOf = ({ id, token, title }: Stamped): string[] => [
+const trailersOf = ({ id, token, title, plainTitle }: Stamped): string[] => [
   `Job-Stamp: ${token}`,
   `Job-Id: ${id}`,
-  ...title === undefined ? [] : [`Job-Digest: ${digestOf(title)}`],
+  ...title === undefined ? [] : [`Job-Digest: ${digestOf(plainTitle ?? title)}`],
 ];
+
+/** Reads the trailers of each job in a commit's message. */
+export const jobsIn = (message: string): MarkedCommit["jobs"] =>
+  [...message.matchAll(/^Job-Stamp: (\w+)\nJob-Id: (.+)((?:\nJob-Digest: \w+)*)$/gm)]
+    .map(([, stamp, id, rest]) => ({
+      id: id!,
+      stamp: stamp!,
+      digests: rest!.split("\nJob-Digest: ").slice(1),
+    }));
 
 /** Adds them to the message's own trailers, as the hook does, which a tool may have displaced. */
 export function withTrailers(message: string, job: Stamped): string {
@@ -87,10 +98,15 @@ async function valuesOf(
 export async function isTaskOfTitle(
   landing: Landing,
   task: TaskStatusDocument,
-  title: string,
+  { title, plainTitle = title }: {
+    readonly title: string;
+    readonly plainTitle?: string | undefined;
+  },
 ): Promise<boolean> {
   const digests = await valuesOf(landing, task, "Job-Digest");
-  return digests.length > 0 ? digests.includes(digestOf(title)) : task.title === title;
+  return [title, plainTitle].some((one) =>
+    digests.length > 0 ? digests.includes(digestOf(one)) : task.title === one
+  );
 }
 
 /** Whose token the task has. A task that the job's record names counts as stamped by the job. */

@@ -31,6 +31,8 @@ const recordSchema = z.object({
   /** The message's token, or else one that only this record knows. */
   token: z.string(),
   title: z.optional(z.string()),
+  /** The title without its Markdown marks, if that differs. */
+  plainTitle: z.optional(z.string()),
   /** The landing queue. Its URL has no password. */
   target: z.optional(targetSchema),
   /** The lease of the delivery that is at work. It stays set if the worker dies. */
@@ -51,7 +53,10 @@ export interface JobRecord extends Readonly<Stored> {
 
 export interface HeldRecord extends JobRecord {
   /** @throws `stale-delivery` if a later delivery has taken the record */
-  update(change: Partial<Pick<Stored, "title" | "lease">>, ...events: NewEvent[]): void;
+  update(
+    change: Partial<Pick<Stored, "title" | "plainTitle" | "lease">>,
+    ...events: NewEvent[]
+  ): void;
 }
 
 interface Message {

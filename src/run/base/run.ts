@@ -6,8 +6,9 @@ import type { Adapter } from "./adapter.ts";
 import type { Cache } from "./cache.ts";
 import type { Source } from "./source.ts";
 import type { Landing } from "./landing.ts";
+import type { History } from "../rules/history.ts";
 import type { Start } from "../rules/limit.ts";
-import type { RunOptions } from "./options.ts";
+import type { ListItem, RunOptions } from "./options.ts";
 import { type JobName, type JobRecord, recordsIn, type Target } from "./records.ts";
 import type { Starts } from "./starts.ts";
 import type { Waiting } from "./waiting.ts";
@@ -17,8 +18,10 @@ export interface Queues {
   readonly queues: readonly string[];
 }
 
-export interface Listed {
+export interface Listed extends ListItem {
   readonly title: string;
+  /** Its place in the list, counted from 0. */
+  readonly index: number;
   /** The task that it had before this run. */
   readonly task: TaskStatusDocument | undefined;
 }
@@ -32,6 +35,8 @@ export interface Run extends Queues {
   readonly cache: Cache;
   /** The jobs of the option `list`, by their ids. */
   readonly listed: ReadonlyMap<string, Listed>;
+  /** The jobs on the branch when the run began. It is null without a list. */
+  readonly history: History | null;
   readonly waiting: Waiting;
   /** The starts from which rules/limit.ts recognizes a usage limit. */
   readonly night: Start[];

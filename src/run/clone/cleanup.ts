@@ -9,8 +9,8 @@ import { savePatch } from "./patch.ts";
 import type { Source } from "../base/source.ts";
 import { removeIfFree } from "./workplace.ts";
 
-/** A broken agent fails every job, so of the jobs that have used all attempts only the last few keep their clones. */
-const MAX_EXHAUSTED = 3;
+/** A broken agent fails every job, or changes nothing in any. So only the last few of each kind keep their clones. */
+const MAX_FRUITLESS = 3;
 
 /** The clones that the records name. Null if one cannot be read, and so may name any clone. */
 function namedClones({ directory }: Source): Set<string> | null {
@@ -22,7 +22,9 @@ function namedClones({ directory }: Source): Set<string> | null {
 export async function cleanUp(source: Source): Promise<void> {
   const ended = recordsIn([source.directory]).filter(({ job }) => job.ending !== null)
     .sort((a, b) => b.job.endedAt! - a.job.endedAt!);
-  const surplus = ended.filter(({ job }) => job.ending!.kind === "exhausted").slice(MAX_EXHAUSTED);
+  const surplus = ["exhausted", "no-change"].flatMap((kind) =>
+    ended.filter(({ job }) => job.ending!.kind === kind).slice(MAX_FRUITLESS)
+  );
   for (const record of ended) {
     const { job } = record;
     const isOld = Date.now() - job.endedAt! > KEPT_MS;

@@ -10,6 +10,7 @@ import { openRepository, type Repository } from "../../git/repository/repository
 import { openWorkTree } from "../../git/worktree/work-tree.ts";
 import { infoRules } from "../../git/worktree/work-tree-settings.ts";
 import { isUnowned } from "../../git/worktree/worktree-lock.ts";
+import { ignoredPaths } from "../../landing/checks/checkouts/ignored-paths.ts";
 import { copyLocalFiles, findLocalFiles } from "../../landing/checks/checkouts/local-files.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
 import { CALL_OF_RUN } from "../../landing/clone/working-copy/job-call.ts";
@@ -45,6 +46,10 @@ export const newClonePath = (source: Source, id: string): string =>
 
 /** See agent/answers.ts. */
 export const BLOCKED_FILE = ".agentq-blocked";
+export const NOT_NEEDED_FILE = ".agentq-not-needed";
+
+/** See list/outline.ts. */
+export const PLAN_FILE = ".agentq-plan";
 
 /** See patch.ts. */
 export const PATCH_FILE = ".agentq-earlier.patch";
@@ -91,6 +96,10 @@ export function inClone<T>(directory: string, read: (clone: Repository) => T): T
   }
 }
 
+/** Whether a file of ours would stay out of the job's commits. An exception in a .gitignore overrides the clone's own rule. */
+export const staysPrivate = (clone: string, name: string): boolean =>
+  inClone(clone, (opened) => ignoredPaths(opened, clone)(name));
+
 /** Clones the tip of the branch into `directory`. */
 export async function makeClone(
   { source, cache }: { readonly source: Source; readonly cache: Cache },
@@ -134,7 +143,7 @@ export function protectClone(
     .filter(({ path }) => !fs.existsSync(join(directory, path)));
   const excludes = [
     caller && readIfPresent(join(caller.commonDir, "info", "exclude")) || "",
-    `\n${BLOCKED_FILE}\n/${PATCH_FILE}\n/${MESSAGE_FILE}\n`,
+    `\n${BLOCKED_FILE}\n${NOT_NEEDED_FILE}\n/${PLAN_FILE}\n/${PATCH_FILE}\n/${MESSAGE_FILE}\n`,
     ...local.map(({ path }) => `\n/${path.replace(/[\\*?[ ]/g, "\\$&")}\n`),
   ];
   writingTo(gitDir, () => {

@@ -7,12 +7,11 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { openRepository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
-import { ignoredPaths } from "../../landing/checks/checkouts/ignored-paths.ts";
 import { diff } from "../../landing/clone/working-copy/diff.ts";
 import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { logPathOf } from "../base/logs.ts";
 import type { JobRecord } from "../base/records.ts";
-import { inClone, PATCH_FILE } from "./clones.ts";
+import { PATCH_FILE, staysPrivate } from "./clones.ts";
 
 /** A file whose change is larger is left out. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -58,8 +57,6 @@ export async function offerPatch(record: JobRecord): Promise<void> {
   if (earlier === null) return;
   await savePatch(record);
   const saved = logPathOf(record, "patch");
-  // An exception in a .gitignore overrides the clone's own rule.
-  const isIgnored = inClone(clone!, (opened) => ignoredPaths(opened, clone!)(PATCH_FILE));
-  if (!isIgnored || !fs.existsSync(saved)) return;
+  if (!staysPrivate(clone!, PATCH_FILE) || !fs.existsSync(saved)) return;
   fs.copyFileSync(saved, join(clone!, PATCH_FILE), fs.constants.COPYFILE_EXCL);
 }

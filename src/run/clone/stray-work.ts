@@ -64,3 +64,13 @@ export function workBeyondTask(clone: Repository, task: Task, hasEdits: boolean)
     ...workOutsideHead(clone, task),
   ];
 }
+
+/** Whether HEAD has commits that the branch lacked when the clone last saw it. */
+export const hasOwnCommits = (
+  directory: string,
+  { branch }: { readonly branch: string },
+): boolean =>
+  inClone(directory, ({ objects, refs, head }) => {
+    const [own, seen] = [head().oid, refs.get(`refs/remotes/origin/${branch}`)];
+    return !own || !seen || !isAncestor(objects, own, seen);
+  });

@@ -71,9 +71,9 @@ export function openDelivery(
     const task = await taskOrNull(landing, id);
     if (task === null) return { task, usedBy: null, replaces: false };
     const stamp = await stampOf(landing, task, record);
-    const title = run.listed.get(id)?.title;
-    const isListed = stamp !== "own" && title !== undefined &&
-      await isTaskOfTitle(landing, task, title);
+    const item = run.listed.get(id);
+    const isListed = stamp !== "own" && item !== undefined &&
+      await isTaskOfTitle(landing, task, item);
     const owner = ownerOf(task, { stamp, job: record.job, hasNote, isListed });
     if (owner === "replaced") return { task: null, usedBy: null, replaces: true };
     if (owner === "other") return { task: null, usedBy: task.number, replaces: false };

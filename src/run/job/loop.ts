@@ -10,7 +10,7 @@ import { excuseFor, limitsOf } from "./limits.ts";
 import type { Delivery, Key } from "./delivery.ts";
 import { readJob } from "../base/job-text.ts";
 import { readDependencies, readParents, retryFollowers } from "./parents.ts";
-import { begin, repair, requeue, wait } from "./rounds.ts";
+import { begin, repair, requeue, update, wait } from "./rounds.ts";
 import { recover, start } from "./start.ts";
 import { submit } from "./submit.ts";
 
@@ -36,7 +36,8 @@ async function factsOf(
     retries: message.manualRetries ?? 0,
     hasToken: message.token !== undefined,
     limits: limitsOf(run.options),
-    parents: mayBegin ? await readParents(run, landing, parents) : [],
+    parents: mayBegin ? await readParents(run, landing, record, parents) : [],
+    listed: run.listed,
     excuse: excuseFor(run, record),
     now: Date.now(),
   };
@@ -50,7 +51,8 @@ async function readText(delivery: Delivery): Promise<readonly string[]> {
   const after = await readDependencies(run, landing, { id: record.id, text, isNew }, signal);
   for (const warning of after.warnings) delivery.tell("warn", warning);
   const { title } = readJob(record.id, text, after.lines);
-  if (record.title !== title) record.update({ title });
+  const plainTitle = run.listed.get(record.id)?.plainTitle;
+  if (record.title !== title) record.update({ title, plainTitle });
   saveText(record, text);
   return after.keys;
 }
@@ -68,6 +70,12 @@ async function act(delivery: Delivery, step: Action, key: Key, facts: Facts): Pr
       return key;
     case "begin":
       await begin(delivery);
+      return key;
+    case "update":
+      await update(delivery);
+      return key;
+    case "postpone":
+      await place.note({ type: "postponed", after: step.after });
       return key;
     case "submit":
       return await submit(delivery, key);

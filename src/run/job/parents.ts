@@ -1,9 +1,11 @@
 /** The jobs that a job's `After:` lines name. */
 import { isAgentqError } from "../../errors.ts";
 import { systemClock } from "../../platform/clock.ts";
-import { comesAfter, type Parent } from "../rules/decide.ts";
-import { lettersOf, messagesOf, type Queues } from "../base/run.ts";
-import { type Dependencies, dependenciesOf } from "../rules/after-lines.ts";
+import type { JobRecord } from "../base/records.ts";
+import type { Parent } from "../rules/decide.ts";
+import { parentIn } from "../rules/letters.ts";
+import { lettersOf, messagesOf, type Queues, recordsOf, type Run } from "../base/run.ts";
+import { afterLines, type Dependencies, dependenciesOf } from "../rules/after-lines.ts";
 import { type Landing, taskOrNull } from "../base/landing.ts";
 
 const MAX_ID = 200;
@@ -32,19 +34,39 @@ export async function readDependencies(
   return await read();
 }
 
+/** Returns a test of whether a job waits for `goal`, by the list's texts and by the answers that this machine has recorded. */
+function waitingFor(run: Run, goal: string): (id: string) => boolean {
+  const asked = new Map(recordsOf(run).map(({ id, job }) => [id, job.after]));
+  return (id) => {
+    const reached = new Set([id]);
+    for (const one of reached) {
+      const written = afterLines(run.listed.get(one)?.text ?? "").flatMap(({ words }) => words);
+      for (const next of [...asked.get(one) ?? [], ...written]) reached.add(next);
+    }
+    return reached.has(goal);
+  };
+}
+
+/** @param written the ids in the job's text */
 export async function readParents(
-  run: Queues,
+  run: Run,
   landing: Landing,
-  ids: readonly string[],
+  { id: own, job }: JobRecord,
+  written: readonly string[],
 ): Promise<Parent[]> {
+  // An item that has left the list may have been done by hand, so the agent looks again.
+  const asked = job.after.filter((id) => !run.options.list || run.listed.has(id));
+  const ids = [...new Set([...written, ...asked])];
   if (ids.length === 0) return [];
+  const isCircular = asked.length > 0 ? waitingFor(run, own) : () => false;
   // A job submits or fails before it leaves the queue, so in this order it is seen.
   const queued = new Set((await messagesOf(run)).map(({ id }) => id));
   const letters = ids.every((id) => queued.has(id)) ? [] : await lettersOf(run);
   const parents: Parent[] = [];
   for (const id of ids.map((one) => one.slice(0, MAX_ID))) {
     const letter = letters.findLast((one) => one.id === id)?.reason ?? null;
-    parents.push({ id, isInQueue: queued.has(id), letter, task: await taskOrNull(landing, id) });
+    const task = await taskOrNull(landing, id);
+    parents.push({ id, isInQueue: queued.has(id), isCircular: isCircular(id), letter, task });
   }
   return parents;
 }
@@ -52,7 +74,7 @@ export async function readParents(
 /** Returns to their queues the dead letters that have died only because the job `id` had. */
 export async function retryFollowers(run: Queues, id: string): Promise<void> {
   for (const { queue, failedId, reason } of await lettersOf(run)) {
-    if (!reason.startsWith(comesAfter(id))) continue;
+    if (parentIn(reason) !== id) continue;
     await run.backend.failed.retry(queue, [failedId]).catch((error) => {
       if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
     });

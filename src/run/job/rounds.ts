@@ -5,7 +5,9 @@ import type { TaskStatusDocument } from "../../landing/client/commands/presentat
 import type { TaskDocument } from "../../landing/client/commands/schemas.ts";
 import { CHANGES_REQUESTED } from "../../landing/queue/chain/decision-text.ts";
 import { afterRefusal } from "../agent/prompt.ts";
+import { isFault } from "../base/faults.ts";
 import { inClone } from "../clone/clones.ts";
+import { hasOwnCommits } from "../clone/stray-work.ts";
 import type { Round } from "../rules/events.ts";
 import { isInConflict, newestTicket } from "../rules/task.ts";
 import type { CheckOptions } from "../base/options.ts";
@@ -35,6 +37,20 @@ export async function begin(delivery: Delivery): Promise<void> {
   delivery.reservation.make();
   await delivery.place.renewClone();
   await open(delivery, "job", null);
+}
+
+/** It only fast-forwards. A merge would commit unfinished work through the project's hooks. */
+export async function update({ run, record, place, reservation }: Delivery): Promise<void> {
+  reservation.make();
+  const clone = record.job.clone!;
+  const result = hasOwnCommits(clone, run.target)
+    ? null
+    : await place.use((client) => client.sync())
+      .catch((error) => isFault(error) ? Promise.reject(error) : null);
+  const to = result === null || result.outcome === "conflict"
+    ? null
+    : inClone(clone, (opened) => ({ tip: opened.head().oid!, tree: headTree(opened) }));
+  await place.note({ type: "updated", to });
 }
 
 /** Returns null if another clone has been quicker. This one could then never reopen the task, but a new one can. */

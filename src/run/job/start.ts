@@ -8,6 +8,7 @@ import { provideDependencies } from "../agent/dependencies.ts";
 import { promptOf } from "../agent/prompt.ts";
 import { PATCH_FILE } from "../clone/clones.ts";
 import { endOfCrash, endOfStart, removeGitLocks, workIn } from "../clone/edits.ts";
+import { outlineFor } from "../list/outline.ts";
 import { attemptOf, type Facts } from "../rules/decide.ts";
 import { isFresh } from "../rules/fold.ts";
 import { noteStart } from "./limits.ts";
@@ -40,6 +41,7 @@ export async function start(
   const timer = task === null ? undefined : setInterval(() => delivery.renewClaim(), RENEWAL_MS);
   try {
     const notes = await provideDependencies(run, record, delivery.signal);
+    const outline = await outlineFor(run, record, task === null);
     // Another job may have reached the cap during the install.
     reservation.make();
     const before = workIn(clone);
@@ -47,7 +49,7 @@ export async function start(
     reservation.use();
     const began = Date.now();
     const prompt = promptOf(
-      { ...job, hasPatch, checks: checksOf(run, record) },
+      { ...job, hasPatch, outline, checks: checksOf(run, record) },
       message.text(),
       notes,
     );

@@ -9,8 +9,9 @@ import {
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { onAllowedBranch } from "../clone/own-branch.ts";
 import { keptAfterScrub } from "../clone/scrubbed.ts";
-import { workOutsideHead } from "../clone/stray-work.ts";
-import { NO_CHANGE, type Stop } from "../rules/events.ts";
+import { hasOwnCommits, workOutsideHead } from "../clone/stray-work.ts";
+import type { Stop } from "../rules/events.ts";
+import { NO_CHANGE, NOT_NEEDED } from "../rules/letters.ts";
 import { newestTicket } from "../rules/task.ts";
 import { isFault } from "../base/faults.ts";
 import type { Delivery, Key } from "./delivery.ts";
@@ -105,6 +106,13 @@ export async function submit(delivery: Delivery, known: Key): Promise<Key> {
     return await end({ kind: "question", reason });
   }
   if (task === null && !isEdited && head === job.round?.tip) return await end(UNCHANGED);
+  if (
+    task === null && job.notNeeded !== null &&
+    (isEdited || hasOwnCommits(clone, delivery.run.target))
+  ) {
+    const reason = `it has changed files, although ${NOT_NEEDED}: ${job.notNeeded}`;
+    return await end({ kind: "question", reason });
+  }
   await delivery.assertHeld();
   const call = () =>
     place.use((client) => client.submit({ ...checks, key, message, again, noWait: true }));

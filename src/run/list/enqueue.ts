@@ -46,16 +46,21 @@ export async function enqueueList(
   const tasks = new Map(all.toReversed().map((task) => [task.key, task]));
   const begun = new Set(recordsOf(queues).filter(({ job }) => job.runs > 0).map(({ id }) => id));
   const skipped = new Map<string, string>();
-  for (const { id, text } of list) {
+  for (const [index, item] of list.entries()) {
+    const { id, text } = item;
+    const plainTitle = item.plainTitle &&
+      titleOfText(id, new TextEncoder().encode(item.plainTitle))!;
     const title = titleOfText(id, new TextEncoder().encode(text)) ?? "";
     const [known, task] = [messages.get(id) ?? letters.get(id), tasks.get(id)];
     const stored = known?.data && new TextDecoder().decode(known.data).split(FROM_LIST, 1)[0];
     const other = known?.data && stored !== text ? titleOfText(id, known.data) : title;
-    if (other !== title) throw takenId(id, title, other ?? "", `in the queue ${queue}`);
-    if (task && !await isTaskOfTitle(landing, task, title)) {
+    if (other !== title && other !== plainTitle) {
+      throw takenId(id, title, other ?? "", `in the queue ${queue}`);
+    }
+    if (task && !await isTaskOfTitle(landing, task, { title, plainTitle })) {
       throw takenId(id, title, task.title, `(task ${task.number})`);
     }
-    listed.set(id, { title, task });
+    listed.set(id, { ...item, title, plainTitle, index, task });
     const since = stored && stored !== text ? ", with an earlier text" : "";
     // The new text replaces the old one, unless that would lose work.
     const isUntouched = messages.get(id)?.state === "pending" && !task && !begun.has(id);

@@ -1,13 +1,16 @@
 /** Chooses a job's next step. The facts are read before every step, so a job may stop anywhere and go on in any process. */
-import { BLOCKED, type Ending, NO_CHANGE, type Outcome, type Stop } from "./events.ts";
+import type { Ending, Outcome, Stop } from "./events.ts";
 import type { Job } from "./fold.ts";
+import { BLOCKED, comesAfter, heldBy, kindOfLetter, NO_CHANGE, NOT_NEEDED } from "./letters.ts";
 import type { Excuse } from "./limit.ts";
 import { hasLanded, isInConflict, isQueued, newestTicket, type Task } from "./task.ts";
 
-/** A job that an `After:` line names. */
+/** A job that an `After:` line names, in the job's text or in its agent's answer. */
 export interface Parent {
   readonly id: string;
   readonly isInQueue: boolean;
+  /** It waits for the job that names it, directly or through others. */
+  readonly isCircular: boolean;
   /** The reason of its dead letter. */
   readonly letter: string | null;
   readonly task: Task | null;
@@ -27,6 +30,8 @@ export interface Facts {
   /** `progressOf` each step that this delivery has taken. */
   readonly taken: readonly string[];
   readonly parents: readonly Parent[];
+  /** The ids of the run's list. */
+  readonly listed: Pick<ReadonlySet<string>, "has">;
   /** For the job's last start. */
   readonly excuse: Excuse | null;
   readonly now: number;
@@ -38,6 +43,8 @@ export interface Facts {
 
 /** What has to change before a job can go on: a job has to leave the queue, or a task has to move. */
 export type Wait = { readonly job: string } | { readonly key: string; readonly task: Task };
+
+export const awaitedId = (wait: Wait): string => "job" in wait ? wait.job : wait.key;
 
 /** The steps that end a delivery. */
 export type Exit =
@@ -66,7 +73,10 @@ export type Action =
   /** Open a round on the job's text, in a new clone. */
   | { do: "begin" }
   | { do: "repair" | "requeue" | "wait"; inNewClone: boolean }
+  /** Give the clone the branch's newest files. */
+  | { do: "update" }
   | { do: "start" }
+  | { do: "postpone"; after: string[] }
   | { do: "submit" }
   /** Store `submitted`, because the agent has submitted before it failed. */
   | { do: "yield" };
@@ -101,9 +111,6 @@ export const defer = (what: string, wait: Wait | null): Exit => ({
   wait,
 });
 
-/** It begins the reason of a job that has failed only because the job `id` has. */
-export const comesAfter = (id: string): string => `this job comes after ${id}, `;
-
 /** 1 for the first attempt. */
 export const attemptOf = ({ job, returns }: Pick<Facts, "job" | "returns">): number =>
   Math.max(0, returns - job.deaths) + 1;
@@ -134,16 +141,38 @@ function afterFailure(failure: Extract<Outcome, { kind: "failed" }>, facts: Fact
   return how === "final" || attemptOf(facts) >= maxAttempts ? end : { do: "retry", reason };
 }
 
+function blocked(words: string): Step {
+  const { ending } = giveUp("blocked", `${BLOCKED}: ${words}`);
+  return { do: "give-up", ending: { ...ending, words }, publicReason: BLOCKED };
+}
+
+/** Each wait must name a further item, so a job cannot start for ever. */
+function afterBlock(
+  { words, after = [] }: Extract<Outcome, { kind: "blocked" }>,
+  facts: Facts,
+): Step {
+  const { id, job, task, listed } = facts;
+  const further = [...new Set(after)].filter((one) => !job.after.includes(one));
+  const areListed = further.every((one) => one !== id && listed.has(one));
+  const mayWait = task === null && further.length > 0 && areListed;
+  return mayWait ? { do: "postpone", after: further } : blocked(words);
+}
+
+function afterNoChange({ job: { notNeeded }, task }: Facts): Step {
+  // A repair that changes nothing leaves a refused task.
+  if (task !== null) return giveUp("failed", NO_CHANGE);
+  if (notNeeded === null) return giveUp("no-change", NO_CHANGE);
+  return { ...giveUp("not-needed", `${NOT_NEEDED}: ${notNeeded}`), publicReason: NOT_NEEDED };
+}
+
 function answer(news: Outcome | Stop, facts: Facts): Step | null {
   const { job, task } = facts;
   const hasNewTicket = task !== null && job.round?.ticket !== newestTicket(task);
   switch (news.kind) {
     case "done":
       return null;
-    case "blocked": {
-      const { ending } = giveUp("blocked", `${BLOCKED}: ${news.words}`);
-      return { do: "give-up", ending: { ...ending, words: news.words }, publicReason: BLOCKED };
-    }
+    case "blocked":
+      return afterBlock(news, facts);
     case "limit":
       return { do: "pause", reason: news.reason, until: news.resetsAt };
     case "login":
@@ -165,21 +194,27 @@ function answer(news: Outcome | Stop, facts: Facts): Step | null {
     case "question":
       return giveUp("held", news.reason, news.command);
     case "unchanged":
-      // A repair that changes nothing leaves a refused task.
-      return giveUp(task === null ? "no-change" : "failed", NO_CHANGE);
+      return afterNoChange(facts);
   }
 }
 
-function obstacleOf({ id, isInQueue, letter, task }: Parent, facts: Facts): Step | null {
+const HOLDING: Partial<Record<Ending["kind"], string>> = {
+  "blocked": "is blocked",
+  "no-change": "has changed nothing",
+  "follows": "waits too",
+};
+
+function obstacleOf(parent: Parent, facts: Facts): Step | null {
+  const { id, isInQueue, isCircular, letter, task } = parent;
   const fail = (why: string): Step => giveUp("failed", comesAfter(id) + why);
   if (id === facts.id) return fail("which is the job itself");
-  if (task === null && !isInQueue) {
-    if (letter === NO_CHANGE) return null;
-    if (letter === null) return fail("which has neither a task nor a waiting job");
-    const state = letter.startsWith(BLOCKED) ? "is blocked" : "has failed";
-    return fail(`which ${state}. A retry of ${id} brings this job back`);
-  }
   if (task !== null && hasLanded(task)) return null;
+  if (task === null && !isInQueue && kindOfLetter(letter ?? "") === "not-needed") return null;
+  if (isCircular) return blocked(`it needs ${id}, which waits for this job`);
+  if (task === null && !isInQueue) {
+    if (letter === null) return fail("which has neither a task nor a waiting job");
+    return giveUp("follows", heldBy(id, HOLDING[kindOfLetter(letter)] ?? "has failed"));
+  }
   // It was sent back after a revert.
   if (isInQueue && task?.landed) return defer(`${id} to land`, { job: id });
   if (task?.needs === "person") return fail("whose task needs a person");
@@ -232,14 +267,17 @@ function nextStep(facts: Facts): Step {
   const step = job.news && answer(job.news, facts);
   if (step) return step;
   if (job.work === "done") return { do: "submit" };
-  if (job.work === "open" && job.round?.ticket === newestTicket(task)) return { do: "start" };
+  if (job.work === "open" && job.round?.ticket === newestTicket(task)) {
+    // A repair may have a merge in progress, and its landing merges again.
+    return { do: task === null && job.files === "unknown" ? "update" : "start" };
+  }
   if (task !== null) return afterTask(task, facts);
   return parents.map((parent) => obstacleOf(parent, facts)).find(Boolean) ?? { do: "begin" };
 }
 
 export function decide(facts: Facts): Step {
   const step = nextStep(facts);
-  const needsAgent = ["begin", "repair", "start"].includes(step.do);
+  const needsAgent = ["begin", "repair", "update", "start"].includes(step.do);
   if (needsAgent && facts.returns >= facts.limits.maxAttempts + MAX_DEATHS) {
     return giveUp("failed", `given up after ${facts.returns} attempts: its worker died`);
   }

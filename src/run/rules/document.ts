@@ -20,6 +20,10 @@ export const jobReport = z.object({
     "unfinished",
     "removed",
   ]),
+  /** It has landed, or its agent has said that it needs no change. */
+  isDone: z.boolean(),
+  /** The id of the job that it waits for. */
+  waitsFor: z.nullable(z.string()),
   branch: z.nullable(z.string()),
   task: z.nullable(z.int()),
   /** It was reverted, and `queue failed retry` would run it again. */

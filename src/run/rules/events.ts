@@ -8,7 +8,8 @@ const maybeInt = z.nullable(z.int());
 /** How a start of the agent has ended. */
 const outcome = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("done") }),
-  z.object({ kind: z.literal("blocked"), words: text }),
+  /** `after` has the words of its `After:` lines. */
+  z.object({ kind: z.literal("blocked"), words: text, after: z.optional(z.array(text)) }),
   /** Exit status 75, or a limit that the program has reported. */
   z.object({ kind: z.literal("limit"), reason: text, resetsAt: z.nullable(z.number()) }),
   /** The program has reported that its login is missing or rejected. */
@@ -39,6 +40,8 @@ const report = z.object({
   endedProcesses: z.optional(z.array(text)),
   /** The commit message that the agent has written for a rejected title. */
   message: z.optional(text),
+  /** Why the job needs no change, if the agent has said so. */
+  notNeeded: z.optional(text),
 });
 
 /** Why the work was not submitted. The agent can answer the first three kinds. */
@@ -87,6 +90,9 @@ const ending = z.object({
     ...["landed", "landed-earlier", "approval", "incomplete", "removed"] as const,
     // These are dead letters.
     ...["strays", "blocked", "held", "no-change", "failed", "exhausted", "undone"] as const,
+    "not-needed",
+    // It returns with the retry of a job that it comes after.
+    "follows",
   ]),
   reason: maybeText,
   command: maybeText,
@@ -105,16 +111,25 @@ export const eventSchema = z.discriminatedUnion("type", [
   /** The job's clones are deleted to free the disk. */
   event("discarded", {}),
   event("opened", { round }),
+  /** The clone has got the branch's newest files. `to` is null if its own work was in the way. */
+  event("updated", { to: z.nullable(z.object({ tip: text, tree: text })) }),
   /** It is stored before the agent runs. */
   event("started", { digest: maybeText }),
   event("ended", { report, changed: z.boolean(), newFiles: z.array(text) }),
+  /** The job begins again once these jobs are done. Its edits become the patch. */
+  event("postponed", { after: z.array(text) }),
   event("stopped", { stop, ticket: maybeInt }),
   /** From here on, the task decides. */
   event("submitted", {}),
   /** The task is known to be this job's, even if a purge removes its stamp. */
   event("adopted", { task: z.int() }),
   /** The message has gone back to its queue. `isAnswer` is false if a fault has come before the next step. */
-  event("released", { reason: maybeText, isAnswer: z.boolean() }),
+  event("released", {
+    reason: maybeText,
+    isAnswer: z.boolean(),
+    /** The job that it waits for. */
+    parent: z.optional(text),
+  }),
   /** A delivery has found the lease of an earlier one. */
   event("died", {}),
   event("measured", { changes: changesSchema }),
@@ -143,7 +158,3 @@ export type Ending = z.infer<typeof ending>;
 export type Event = z.infer<typeof eventSchema>;
 /** An event before the record has given it a time. */
 export type NewEvent<E = Event> = E extends Event ? Omit<E, "at"> : never;
-
-/** Every host can read a dead letter's reason, so these two tell the others what has happened. */
-export const NO_CHANGE = "the agent changed nothing";
-export const BLOCKED = "the agent is blocked";

@@ -8,6 +8,8 @@ export interface Job {
   readonly round: Round | null;
   /** No agent has started in this round yet. */
   readonly isNewRound: boolean;
+  /** Whether the clone has the branch's newest files. It is `unknown` once the job has left its worker. */
+  readonly files: "newest" | "older" | "unknown";
   /** The outcome or stop that no step has answered yet. */
   readonly news: Outcome | Stop | null;
   /** No start has failed in the clone. */
@@ -43,7 +45,11 @@ export interface Job {
   /** The agent has started while the key had no task. */
   readonly hasBegun: boolean;
   readonly retry: { readonly retries: number; readonly ticket: number | null } | null;
-  readonly waitsFor: string | null;
+  /** The jobs that its agent has asked to wait for. */
+  readonly after: readonly string[];
+  /** Why its last start found no change needed. */
+  readonly notNeeded: string | null;
+  readonly waitsFor: { readonly reason: string; readonly parent: string | null } | null;
   readonly ending: Ending | null;
   readonly endedAt: number | null;
   readonly isReported: boolean;
@@ -51,6 +57,9 @@ export interface Job {
 }
 
 export const NEW_JOB: Job = {
+  files: "unknown",
+  after: [],
+  notNeeded: null,
   ...{ clone: null, work: "none", round: null, isNewRound: false, news: null, isSound: true },
   ...{ editsFrom: null, earlier: null, stop: null, pause: null, asked: [], isTitleRefused: false },
   ...{ message: null, digest: null, lastEnd: null, newFiles: [], runs: 0, repairs: 0, deaths: 0 },
@@ -81,6 +90,7 @@ function costOf(job: Job, { cause, ticket, tip }: Round): number {
 function afterOpening(job: Job, round: Round): Partial<Job> {
   return {
     ...{ round, isNewRound: true, tip: round.tip, stop: null, pause: null },
+    files: "newest",
     work: round.cause === "rebase" ? "done" : "open",
     repairs: job.repairs + costOf(job, round),
     ...round.cause === "job" &&
@@ -109,6 +119,7 @@ function afterEnd(job: Job, end: Extract<Event, { type: "ended" }>): Partial<Job
   const pause = outcome.kind !== "blocked" && job.pause?.kind === "blocked" ? job.pause : outcome;
   return {
     ...{ work, editsFrom, message, newFiles, lastEnd: end, isSound: work !== "failed" },
+    notNeeded: report.notNeeded ?? null,
     costUsd: costUsd === undefined ? job.costUsd : costUsd + (job.costUsd ?? 0),
     deniedTools: [...new Set([...job.deniedTools, ...report.deniedTools ?? []])],
     ...(outcome.kind === "done" || outcome.kind === "blocked") && {
@@ -121,11 +132,12 @@ function afterEnd(job: Job, end: Extract<Event, { type: "ended" }>): Partial<Job
 }
 
 function afterClosing(job: Job, ending: Ending, at: number): Partial<Job> {
-  const hasLanded = ending.kind === "landed" || ending.kind === "landed-earlier";
+  const isDone = ["landed", "landed-earlier", "not-needed"].includes(ending.kind);
   return {
     ...{ ...REOPENED, ending, endedAt: at, waitsFor: null },
-    ...hasLanded && withClone(job, null),
-    ...(hasLanded || job.editsFrom !== null) && { earlier: null },
+    after: ending.kind === "follows" ? job.after : [],
+    ...isDone && withClone(job, null),
+    ...(isDone || job.editsFrom !== null) && { earlier: null },
   };
 }
 
@@ -141,6 +153,19 @@ function changeOf(job: Job, event: Event): Partial<Job> {
     }
     case "opened":
       return afterOpening(job, event.round);
+    case "updated": {
+      const { to } = event;
+      if (to === null) return { files: "older" };
+      const editsFrom = job.editsFrom === null ? null : to.tree;
+      return {
+        files: "newest",
+        tip: to.tip,
+        round: job.round && { ...job.round, ...to },
+        editsFrom,
+      };
+    }
+    case "postponed":
+      return { ...withClone(job, null), after: [...job.after, ...event.after] };
     case "started":
       return afterStart(job, event.digest);
     case "ended":
@@ -163,12 +188,22 @@ function changeOf(job: Job, event: Event): Partial<Job> {
     case "released": {
       const isPause = ["limit", "login", "interrupted"].includes(job.news?.kind ?? "");
       const isAnswered = event.isAnswer || isPause;
-      return { ...REOPENED, news: isAnswered ? null : job.news, waitsFor: event.reason };
+      const { reason, parent = null } = event;
+      return {
+        ...REOPENED,
+        news: isAnswered ? null : job.news,
+        waitsFor: reason === null ? null : { reason, parent },
+        files: "unknown",
+      };
     }
     case "died": {
       // The worker may have died amid the install, whose files must not pass for edits.
       const isUntouched = job.work === "open" && job.isNewRound;
-      return { deaths: job.deaths + 1, ...isUntouched && { work: "failed", isSound: false } };
+      return {
+        deaths: job.deaths + 1,
+        files: "unknown",
+        ...isUntouched && { work: "failed", isSound: false },
+      };
     }
     case "measured":
       return { changes: event.changes };
@@ -187,6 +222,10 @@ function changeOf(job: Job, event: Event): Partial<Job> {
           asked: [],
           news: null,
         },
+        files: "unknown",
+        notNeeded: null,
+        // A person's answer overrules the agent's wait.
+        after: hasNote ? [] : job.after,
         ...needsAgent && { work: "open", pause: { kind: "interrupted" } },
       };
     }

@@ -25,12 +25,13 @@ export function marksOf({ changes, deniedTools, endedProcesses }: Job): Mark[] {
 
 interface Shown {
   readonly state: string;
+  readonly isDone: boolean;
   readonly marks: readonly unknown[];
 }
 
-function rankOf({ state, marks }: Shown): number {
+function rankOf({ state, isDone, marks }: Shown): number {
   const rank = ["needs-person", "failed", "no-change"].indexOf(state);
-  if (rank >= 0) return rank;
+  if (rank >= 0 && !isDone) return rank;
   return state === "landed" && marks.length > 0 ? 3 : 4;
 }
 

@@ -1,6 +1,7 @@
 /** A job's state, as the summary, `run --status`, `status` and the report all show it. */
-import { BLOCKED, type Ending, NO_CHANGE } from "./events.ts";
+import type { Ending } from "./events.ts";
 import type { Job } from "./fold.ts";
+import { kindOfLetter, parentIn } from "./letters.ts";
 import type { State } from "./state-words.ts";
 import { hasLanded, isQueued, type Task } from "./task.ts";
 
@@ -15,6 +16,8 @@ const SHOWN = {
   "blocked": ["needs-person", "dead-letter"],
   "held": ["needs-person", "dead-letter"],
   "no-change": ["no-change", "dead-letter"],
+  "not-needed": ["no-change", "dead-letter"],
+  "follows": ["waiting", "dead-letter"],
   "failed": ["failed", "dead-letter"],
   "exhausted": ["failed", "dead-letter"],
   "undone": ["failed", "dead-letter"],
@@ -43,6 +46,10 @@ export interface View extends Omit<Ending, "kind"> {
   readonly state: State;
   readonly outcome: (typeof SHOWN)[Ending["kind"]][1] | "unfinished";
   readonly stage: (typeof STAGES)[number] | null;
+  /** It has landed, or its agent has said that it needs no change. */
+  readonly isDone: boolean;
+  /** The id of the job that it waits for. */
+  readonly waitsFor: string | null;
 }
 
 const ending = (kind: Ending["kind"], reason: string | null): Ending => ({
@@ -61,8 +68,8 @@ export function endingOfTask(task: Task, since: number): Ending {
 }
 
 function endingOfLetter({ reason }: Letter, task: Task | null | undefined): Ending {
-  if (reason === NO_CHANGE && !task) return ending("no-change", reason);
-  return ending(reason.startsWith(BLOCKED) ? "blocked" : "failed", reason);
+  const kind = kindOfLetter(reason);
+  return ending(kind === "no-change" && task ? "failed" : kind, reason);
 }
 
 /**
@@ -103,7 +110,9 @@ function stageOf({ work, round, stop, task }: Job): View["stage"] {
 export function viewOf(job: Job, place: Place, task: Task | null | undefined, since = 0): View {
   const open = (state: State, stage: View["stage"]): View => ({
     ...{ state, stage, outcome: "unfinished", command: null },
-    reason: stage === "waiting" ? job.waitsFor : null,
+    isDone: false,
+    reason: stage === "waiting" ? job.waitsFor?.reason ?? null : null,
+    waitsFor: stage === "waiting" ? job.waitsFor?.parent ?? null : null,
   });
   switch (place) {
     case "pending":
@@ -119,7 +128,9 @@ export function viewOf(job: Job, place: Place, task: Task | null | undefined, si
       const { kind, ...rest } = endingOf(job, place, task, since);
       const isEarlier = kind === "landed" && (rest.landedAt ?? since) < since;
       const [state, outcome] = SHOWN[isEarlier ? "landed-earlier" : kind];
-      return { ...rest, state, outcome, stage: null };
+      const isDone = state === "landed" || kind === "not-needed";
+      const waitsFor = kind === "follows" ? parentIn(rest.reason!) : null;
+      return { ...rest, state, outcome, stage: null, isDone, waitsFor };
     }
   }
 }

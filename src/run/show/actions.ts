@@ -21,6 +21,7 @@ function retryCommand({ queue, id, failed }: JobReport, where: string, note = ""
 export function commandOf(job: JobReport, where: string): string | null {
   const { command, outcome, queue, blocked } = job;
   if (command !== null) return command;
+  if (job.isDone || job.waitsFor !== null) return null;
   if (outcome === "unfinished") return `agentq queue messages ${shellWord(queue)}${where}`;
   return outcome === "dead-letter" ? retryCommand(job, where, blocked ? "ANSWER" : "") : null;
 }
@@ -34,6 +35,7 @@ export function actionsOf(job: JobReport, where: string): Action[] {
     "Next": state !== "landed" && outcome !== "approval" && !canBeSentBack && command,
     "Answer it": blocked !== null && retryCommand(job, where, "ANSWER"),
     "Try it again": blocked === null && failed !== null && state !== "landed" &&
+      job.waitsFor === null &&
       retryCommand(job, where),
     "Send it back": canBeSentBack && retryCommand(job, where, "WHY"),
     "Stop it": outcome === "unfinished" &&

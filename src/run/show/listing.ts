@@ -8,7 +8,7 @@ import { isTaskOfTitle, stampOf } from "../base/ownership.ts";
 import { isOwn } from "../rules/owner.ts";
 import type { Place } from "../rules/view.ts";
 import { type JobName, type JobRecord, keyOf, nameOf } from "../base/records.ts";
-import { lettersOf, messagesOf, type Queues } from "../base/run.ts";
+import { lettersOf, type Listed, messagesOf, type Queues } from "../base/run.ts";
 
 export interface Entry extends JobName {
   readonly token?: string | undefined;
@@ -17,8 +17,8 @@ export interface Entry extends JobName {
   readonly data?: Uint8Array | null;
   readonly letter?: DeadLetter;
   readonly record?: JobRecord | undefined;
-  /** Its title, if it is on the run's list. Any task with that first line is then its own. */
-  readonly listed?: string | undefined;
+  /** Its item, if it is on the run's list. Any task with that first line is then its own. */
+  readonly listed?: Listed | undefined;
   /** The job's own task. Undefined if the origin was not read. */
   task?: TaskStatusDocument | null;
 }

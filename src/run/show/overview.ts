@@ -77,11 +77,11 @@ function shownJobsOf(
   const where = (backend ? ` --backend ${shellWord(backend)}` : "") + stateOption(context);
   return reportsOf(entries).map((report, index) => {
     const entry = entries[index]!;
-    const { id, queue, state } = report;
+    const { id, queue, isDone, waitsFor } = report;
     return {
       ...report,
-      hasFailed: entry.record !== undefined && typeof entry.place === "object" &&
-        state !== "landed",
+      hasFailed: entry.record !== undefined && typeof entry.place === "object" && !isDone &&
+        waitsFor === null,
       isHeldUp: isHeldUp(entry),
       isRecent: isRecent(entry),
       readDiff: () => entry.record ? readText(logPathOf(entry.record, "diff")) : null,

@@ -23,7 +23,9 @@ function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: numbe
   const isRunning = place === "here" && job.work === "running";
   return {
     ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
-    title: record?.title ?? entry.listed ??
+    isDone: view.isDone,
+    waitsFor: view.waitsFor,
+    title: record?.title ?? entry.listed?.title ??
       (entry.data ? titleOfText(id, entry.data, newest) : task?.title ?? null),
     command: view.command ??
       (isOfTask ? spell("show", { key: id, branch: branch ?? undefined }) : null),
@@ -54,6 +56,6 @@ export function reportsOf(entries: readonly Entry[], since = 0): JobReport[] {
 
 export const documentOf = (jobs: JobReport[]): RunDocument => ({
   schema: "agentq.run/1",
-  ok: jobs.every(({ state }) => state === "landed"),
+  ok: jobs.every(({ isDone }) => isDone),
   jobs,
 });

@@ -19,7 +19,8 @@ function belongsTo({ seen, beganAt, options }: Run, entry: Entry): boolean {
   const { ending, endedAt, isReported } = record?.job ?? {};
   // A job that was taken out of its queue before this run began is none of its jobs, even if its id is.
   if (!ending || ending.kind === "removed") return false;
-  return job !== undefined && endedAt! >= beganAt || !isReported && !isLanded(ending);
+  return job !== undefined && endedAt! >= beganAt ||
+    !isReported && !isLanded(ending) && ending.kind !== "not-needed";
 }
 
 /** The jobs of the run in its order, with one entry at least for each job of its list. */
@@ -37,7 +38,7 @@ function entriesOf(run: Run, all: readonly Entry[]): Entry[] {
     entries.push({ ...known ?? { queue: queue!, id, name: "", place: "gone" }, task });
   }
   const order = new Map([...seen.keys()].map((label, index) => [label, index]));
-  return entries.map((entry) => ({ ...entry, listed: listed.get(entry.id)?.title }))
+  return entries.map((entry) => ({ ...entry, listed: listed.get(entry.id) }))
     .sort((a, b) => (order.get(labelOf(a)) ?? -1) - (order.get(labelOf(b)) ?? -1));
 }
 

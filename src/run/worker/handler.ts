@@ -11,7 +11,7 @@ import { type Delivery, openDelivery } from "../job/delivery.ts";
 import { close } from "../job/endings.ts";
 import { digestOf } from "../base/job-text.ts";
 import { deliver } from "../job/loop.ts";
-import { type Exit, giveUp } from "../rules/decide.ts";
+import { awaitedId, type Exit, giveUp } from "../rules/decide.ts";
 import { dropsClone } from "../rules/ending.ts";
 import { answerFault, NO_FAULTS } from "../rules/run-end.ts";
 import { isOutage } from "../base/faults.ts";
@@ -50,14 +50,18 @@ async function perform(delivery: Delivery, exit: Exit): Promise<Error | null> {
 }
 
 /** A job that only waits again adds nothing to its record. */
-function release(record: HeldRecord, error: unknown, isAnswer: boolean): void {
+function release(record: HeldRecord, error: unknown, exit: Exit | null): void {
+  const isAnswer = exit !== null;
+  const parent = exit?.do === "defer" && exit.wait ? awaitedId(exit.wait) : record.id;
   const { ending, news, waitsFor } = record.job;
   const reason = error === null ? null : failureReason(error);
   const hasEnded = ending !== null && (error === null || isPermanent(error) || !isAnswer);
-  const isNews = !hasEnded && (news !== null || reason !== waitsFor);
+  const isNews = !hasEnded && (news !== null || reason !== (waitsFor?.reason ?? null));
   record.update(
     { lease: null },
-    ...isNews ? [{ type: "released" as const, reason, isAnswer }] : [],
+    ...isNews
+      ? [{ type: "released" as const, reason, isAnswer, ...parent !== record.id && { parent } }]
+      : [],
   );
 }
 
@@ -77,13 +81,13 @@ async function attempt(run: Run, message: Message, context: HandlerContext): Pro
       return giveUp("failed", failureReason(error));
     });
     const answer = await perform(delivery, exit);
-    quietly(() => release(record, answer, true));
+    quietly(() => release(record, answer, exit));
     return answer;
   } catch (error) {
     try {
       if (wasCancelled(context.signal)) await close(delivery, { do: "cancel" });
     } finally {
-      quietly(() => release(record, error, false));
+      quietly(() => release(record, error, null));
     }
     throw error;
   } finally {

@@ -1,0 +1,27 @@
+/** The reasons of dead letters that every host has to understand. A letter has no other field for them. */
+import type { Ending } from "./events.ts";
+
+export const NO_CHANGE = "the agent changed nothing";
+export const NOT_NEEDED = "the agent says that no change is needed";
+export const BLOCKED = "the agent is blocked";
+
+const COMES_AFTER = "this job comes after ";
+const RETURNS = "brings this job back";
+
+/** It begins the reason of a job that has failed only because the job `id` has. */
+export const comesAfter = (id: string): string => `${COMES_AFTER}${id}, `;
+
+/** @param state completes "which" */
+export const heldBy = (id: string, state: string): string =>
+  `${comesAfter(id)}which ${state}. A retry of ${id} ${RETURNS}`;
+
+/** The id in a reason that begins with `comesAfter`. */
+export const parentIn = (reason: string): string | null =>
+  reason.startsWith(COMES_AFTER) ? reason.slice(COMES_AFTER.length).split(", ", 1)[0]! : null;
+
+export function kindOfLetter(reason: string): Ending["kind"] {
+  if (reason === NO_CHANGE) return "no-change";
+  if (reason.startsWith(NOT_NEEDED)) return "not-needed";
+  if (reason.startsWith(BLOCKED)) return "blocked";
+  return parentIn(reason) !== null && reason.endsWith(RETURNS) ? "follows" : "failed";
+}
