@@ -5,7 +5,7 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
 import { withNote } from "../../src/queuefs/note.ts";
-import { takeBlockedText } from "../../src/run/agent/answers.ts";
+import { takeAnswers } from "../../src/run/agent/answers.ts";
 import { afterRefusal, promptOf } from "../../src/run/agent/prompt.ts";
 import { digestOf } from "../../src/run/base/job-text.ts";
 import { lastWordsIn, logPathOf, openLog, pruneLogs } from "../../src/run/base/logs.ts";
@@ -39,10 +39,10 @@ test("a note leaves a job without a token the same job", () => {
 test("the blocked file counts in any folder, also if it is empty or a link", () => {
   const clone = tempDir();
   write(clone, "src/.agentq-blocked", "\ufeffWhy?");
-  assert.deepEqual([takeBlockedText(clone), takeBlockedText(clone)], ["Why?", null]);
+  assert.deepEqual([takeAnswers(clone).blocked, takeAnswers(clone).blocked], ["Why?", null]);
   write(clone, "private", "not for the queue");
   fs.symlinkSync("private", join(clone, ".agentq-blocked"));
-  assert.equal(takeBlockedText(clone), "");
+  assert.equal(takeAnswers(clone).blocked, "");
 });
 
 test("a long log keeps its end, and old or surplus logs go", () => {

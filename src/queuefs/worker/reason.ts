@@ -83,6 +83,9 @@ export class Deferral extends Error {
   }
 }
 
+/** Makes a dead letter that is no failure, and so says nothing about the worker's health. */
+export class Dismissal extends PermanentFailure {}
+
 export const isPermanent = (error: unknown): boolean =>
   error instanceof PermanentFailure || error instanceof ProgramFailure && error.isPermanent;
 

@@ -1,6 +1,6 @@
 /** The ways in which a delivery closes its job. */
 import { spell } from "../../advice/spell.ts";
-import { PermanentFailure, withSummary } from "../../queuefs/worker/reason.ts";
+import { Dismissal, PermanentFailure, withSummary } from "../../queuefs/worker/reason.ts";
 import { noteChanges } from "./changes.ts";
 import { cleanUp } from "../clone/cleanup.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
@@ -49,6 +49,7 @@ export async function close(delivery: Delivery, closing: Closing): Promise<Error
   const { publicReason } = closing;
   const prefix = ending.kind === "exhausted" ? "no attempt is left\ncaused by: " : "";
   const next = ending.command === null ? "" : `\nNext, run: ${ending.command}`;
-  const error = new PermanentFailure(prefix + ending.reason + next);
+  const isFailure = ending.kind !== "not-needed" && ending.kind !== "follows";
+  const error = new (isFailure ? PermanentFailure : Dismissal)(prefix + ending.reason + next);
   return publicReason === undefined ? error : withSummary(error, prefix + publicReason);
 }
