@@ -68,10 +68,13 @@ async function findRemoved(
 ): Promise<Delivery[]> {
   if (deliveries.length === 0) return [];
   try {
-    const kept = [...await backend.messages(queue), ...await backend.failed.list(queue)];
-    return deliveries.filter(({ id, token }) =>
-      !kept.some((message) => message.id === id && message.token === token)
-    );
+    const messages = await backend.messages(queue);
+    const letters = await backend.failed.list(queue);
+    return deliveries.filter(({ id, token, attempts }) => {
+      // A cancel may leave a dead letter. One with further attempts comes from a later delivery.
+      const kept = [...messages, ...letters.filter((letter) => letter.attempts > attempts + 1)];
+      return !kept.some((message) => message.id === id && message.token === token);
+    });
   } catch {
     return [];
   }

@@ -149,6 +149,18 @@ export function quarantineHeld(
   held: Reference,
   how: { failedId?: string; reason: string; untried?: boolean },
 ): FailedEntry {
+  const entry = addDeadLetter(transaction, receipt, held, how);
+  setSlot(transaction.state, receipt.queue, receipt.id, { claimed: null });
+  return entry;
+}
+
+/** Adds a message to the failed index. The caller must remove it from its queue. */
+export function addDeadLetter(
+  transaction: Transaction,
+  receipt: Pick<Receipt, "queue" | "id">,
+  held: Reference,
+  how: { failedId?: string; reason: string; untried?: boolean },
+): FailedEntry {
   const { reason, untried } = how;
   const failedId = how.failedId ??
     freeFailedId(receipt.id, (id) => transaction.state.failed.has(id));
@@ -165,7 +177,6 @@ export function quarantineHeld(
   };
   transaction.change();
   setFailed(transaction.state, failedId, record);
-  setSlot(transaction.state, receipt.queue, receipt.id, { claimed: null });
   return { failedId, ...record };
 }
 

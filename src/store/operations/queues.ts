@@ -4,8 +4,9 @@ import { assertQueueName, isInTree } from "../names.ts";
 import { registerQueue, setSlot, type StoreState } from "../state/state.ts";
 import { readState } from "../inspect.ts";
 import { type StoreContext, transact, type Transaction } from "../state/transaction.ts";
-import type { RemovedQueues } from "../types.ts";
+import type { ClearOptions, RemovedQueues } from "../types.ts";
 import { dropFailed, failedOf } from "./failed.ts";
+import { addDeadLetter } from "./finish.ts";
 
 /** Creates a queue. Returns false if it already exists. */
 export async function createQueue(context: StoreContext, queue: string): Promise<boolean> {
@@ -42,7 +43,7 @@ export async function removeQueue(
     let messages = 0;
     for (const name of [...state.queues.keys()].filter(isOne)) {
       transaction.change();
-      messages += drop(transaction, name, true);
+      messages += drop(transaction, name, { claimed: true });
       state.queues.delete(name);
       names.add(name);
     }
@@ -65,24 +66,28 @@ export function assertRegistered(state: StoreState, queue: string): void {
 export async function clearQueue(
   context: StoreContext,
   queue: string,
-  options: { claimed?: boolean; id?: string } = {},
+  options: ClearOptions = {},
 ): Promise<number> {
   assertQueueName(queue);
-  return await transact(
-    context,
-    (transaction) => drop(transaction, queue, options.claimed === true, options.id),
-  );
+  return await transact(context, (transaction) => drop(transaction, queue, options));
 }
 
-function drop(transaction: Transaction, queue: string, claimedToo: boolean, only?: string): number {
+function drop(transaction: Transaction, queue: string, options: ClearOptions): number {
+  const { claimed: claimedToo, id: only, reason } = options;
   let dropped = 0;
   for (const [id, slot] of [...transaction.state.queues.get(queue)?.slots ?? []]) {
     if (only !== undefined && id !== only) continue;
+    const newest = slot.pending ?? slot.claimed;
     for (const where of ["pending", "claimed"] as const) {
       const reference = slot[where];
       if (reference === null || (where === "claimed" && !claimedToo)) continue;
       transaction.change();
-      transaction.releaseObject(reference.object);
+      if (reason !== undefined && reference === newest) {
+        addDeadLetter(transaction, { queue, id }, reference, {
+          reason,
+          untried: where === "pending",
+        });
+      } else transaction.releaseObject(reference.object);
       setSlot(transaction.state, queue, id, { [where]: null });
       dropped++;
     }

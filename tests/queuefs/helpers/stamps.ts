@@ -89,4 +89,62 @@ export function stampConformance(backendOf: () => QueueBackend): void {
     assert.deepEqual(seen, [false, [true, false], false, [true, true]]);
     await backend.remove("told");
   });
+
+  test("a cancel with a reason keeps the newest generation as a dead letter", async () => {
+    const backend = backendOf();
+    await backend.create("given-up");
+    const take = () => backend.dequeue("given-up", { owner: callerOwner(), leaseMs: 60_000 });
+    const put = (text: string, delayMs = 0) =>
+      backend.enqueue("given-up", [{ id: "a", data: bytes(text), delayMs }]);
+    const states = {
+      pending: () => put("kept"),
+      delayed: () => put("kept", 60_000),
+      running: () => put("kept").then(take),
+      replaced: () => put("old").then(take).then(() => put("kept")),
+      "replaced later": () => put("old").then(take).then(() => put("kept", 60_000)),
+      "waits for a retry": async () =>
+        backend.requeue("given-up", await put("kept").then(take), { delayMs: 60_000 }),
+    };
+    for (const [reason, prepare] of Object.entries(states)) {
+      await prepare();
+      const { token } = (await backend.messages("given-up")).at(-1)!;
+      const running = /running|replaced/.test(reason);
+      if (reason === "running") assert.ok(!await backend.cancel("given-up", "a", { reason }));
+      for (const retries of [undefined, 1]) {
+        if (retries) await backend.failed.retry("given-up", ["a"]);
+        assert.equal(await backend.cancel("given-up", "a", { running, reason }), true);
+        assert.equal(await backend.cancel("given-up", "a", { running, reason }), false);
+        assert.deepEqual(await backend.messages("given-up"), []);
+        const letters = await backend.failed.list("given-up");
+        assert.deepEqual(
+          letters.map((one) => [one.reason, new TextDecoder().decode(one.data!), ...stamp(one)]),
+          [[reason, "kept", token, retries]],
+        );
+      }
+      await backend.failed.prune("given-up");
+    }
+    await backend.remove("given-up");
+  });
+
+  test("a handler can tell a cancel's dead letter from that of a later delivery", async () => {
+    const backend = backendOf();
+    await backend.create("letter");
+    await backend.enqueue("letter", [{ ...message, id: "cancelled" }, message]);
+    const seen: unknown[] = [];
+    await startWorker(backend, "letter", async (job, { signal, renew }) => {
+      if (job.id === "cancelled") {
+        await backend.cancel("letter", job.id, { running: true, reason: "not wanted" });
+      } else {
+        await backend.requeue("letter", [job]);
+        const later = await backend.dequeue("letter", { owner: callerOwner(), leaseMs: 60_000 });
+        await backend.fail("letter", later, "broken");
+      }
+      await renew!();
+      seen.push([signal.aborted, wasCancelled(signal)]);
+    }, quick).done;
+    assert.deepEqual(seen, [[true, true], [true, false]]);
+    const letters = await backend.failed.list("letter");
+    assert.deepEqual(letters.map(({ reason }) => reason).sort(), ["broken", "not wanted"]);
+    await backend.remove("letter");
+  });
 }

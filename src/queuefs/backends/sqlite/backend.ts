@@ -98,7 +98,7 @@ export function sqliteBackend(
       ),
     complete: async (queues) => look.complete(db, queues.map(name)),
     messages: async (queue) => look.messages(db, name(queue)),
-    cancel: async (queue, id, options) => cancel(db, name(queue), id, options?.running),
+    cancel: async (queue, id, options) => cancel(db, name(queue), id, options),
     clear: async (queue) =>
       db.run(() => {
         const removed = Number(

@@ -10,7 +10,7 @@ import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
 import type { Database } from "./database.ts";
 
 /**
- * Moves a row from processing to the dead letters. Call it inside a write transaction. With `untried`, the last
+ * Moves a row to the dead letters. Call it inside a write transaction. With `untried`, the last
  * delivery does not count as an attempt.
  */
 export function bury(

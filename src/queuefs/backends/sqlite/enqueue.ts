@@ -1,10 +1,11 @@
 /** Adds messages to a queue, and removes waiting ones. */
 import { randomUUID } from "node:crypto";
-import type { NewMessage } from "../../contract.ts";
+import type { CancelOptions, NewMessage } from "../../contract.ts";
 import { checkMessageId } from "../../names.ts";
 import { encodeEnvelope } from "../../payload.ts";
 import { newStamp } from "../../stamp.ts";
 import type { Database } from "./database.ts";
+import { bury } from "./dead-letters.ts";
 import { requireQueue } from "./queries.ts";
 import { dueAfter } from "../shared.ts";
 
@@ -20,6 +21,10 @@ const DELETE_WAITING = `DELETE FROM queue_messages INDEXED BY idx_queue_message_
   WHERE queue_name = ?1 AND message_id = ?2 AND (status = 'pending' OR agentq_due IS NOT NULL)`;
 const DELETE_ANY = `DELETE FROM queue_messages INDEXED BY idx_queue_message_id
   WHERE queue_name = ?1 AND message_id = ?2`;
+/** The id's newest generation, among the waiting ones unless ?3 is set. */
+const NEWEST = `SELECT id, (status = 'pending' OR agentq_due IS NOT NULL) AS waits
+  FROM queue_messages INDEXED BY idx_queue_message_id
+  WHERE queue_name = ?1 AND message_id = ?2 AND (waits OR ?3) ORDER BY waits DESC, id DESC LIMIT 1`;
 
 const RECORD = "INSERT OR IGNORE INTO queue_metadata (queue_name) VALUES (?1)";
 
@@ -63,9 +68,20 @@ export function enqueue(
 }
 
 /** Removes the id's waiting message and, with `running`, the one being processed. Returns false if there is none. */
-export function cancel(db: Database, queue: string, id: string, running = false): boolean {
+export function cancel(
+  db: Database,
+  queue: string,
+  id: string,
+  { running, reason }: CancelOptions = {},
+): boolean {
   return db.write(() => {
     requireQueue(db, queue);
-    return db.sql(running ? DELETE_ANY : DELETE_WAITING).run(queue, id).changes !== 0;
+    const newest = db.sql(NEWEST).get(queue, id, running ? 1 : 0);
+    if (newest === undefined) return false;
+    if (reason !== undefined) {
+      bury(db, Number(newest.id), reason, Date.now(), Boolean(newest.waits));
+    }
+    db.sql(running ? DELETE_ANY : DELETE_WAITING).run(queue, id);
+    return true;
   });
 }

@@ -265,29 +265,41 @@ return answer
 `,
 );
 
-/** ARGV: queue, id, "1" to include a delivery. Removes the id's waiting message. Returns 1, or 0 if there is none. */
+/**
+ * ARGV: queue, id, "1" to include a delivery, and optionally the reason for a dead letter. Removes the id's waiting
+ * message. Returns 1, or 0 if there is none.
+ */
 export const CANCEL = queueScript(
   "cancel",
   `
 masters_word()
-local id = ARGV[2]
+local id, reason, members = ARGV[2], ARGV[4], {}
+if ARGV[3] == '1' then
+  -- Another program's delivery has no record that names its owner.
+  for _, member in ipairs(redis.call('ZRANGE', processing, 0, -1)) do
+    if string.match(member, '^[^|]*') == id then members[#members + 1] = member end
+  end
+end
+if reason then
+  local r = record(id)
+  local payload, attempts = (payload_of(id)), nil
+  if redis.call('ZSCORE', delayed, id) then
+    payload, attempts = read_delayed(id)
+  elseif redis.call('LPOS', pending, id) then
+    attempts = r and not is_out(id) and r.attempts or 0
+  elseif #members > 0 or is_retry(r) and is_out(id) then
+    attempts = (r and r.attempts or 0) + 1
+  end
+  if attempts then bury(id, attempts, reason, payload, now_ms()) end
+end
 local retry, later, ready = drop_retry(id), drop_delayed(id), drop_pending(id)
 -- drop_pending overlooks a message whose payload is missing.
 if not ready and redis.call('LREM', pending, 0, id) > 0 then
   ready = true
   if not is_out(id) then redis.call('HDEL', deliveries, id) end
 end
-local running = false
-if ARGV[3] == '1' then
-  -- Another program's delivery has no record that names its owner.
-  for _, member in ipairs(redis.call('ZRANGE', processing, 0, -1)) do
-    if string.match(member, '^[^|]*') == id then
-      superseded(id, member)
-      running = true
-    end
-  end
-end
-return (retry or later or ready or running) and 1 or 0
+for _, member in ipairs(members) do superseded(id, member) end
+return (retry or later or ready or #members > 0) and 1 or 0
 `,
 );
 
