@@ -10,7 +10,7 @@ import {
   WORKING_COPY_DOCUMENTS,
 } from "../src/landing/client/commands/schemas.ts";
 import { mergeDocument } from "../src/merge/merge-pair.ts";
-import { runDocument } from "../src/run/rules/document.ts";
+import { previewDocument, runDocument } from "../src/run/rules/document.ts";
 import { withDescriptions } from "./fields/mod.ts";
 import type { JsonSchema } from "./fields/paths.ts";
 import { hookDocument } from "./hook/schema.ts";
@@ -76,6 +76,7 @@ export const DOCUMENTS: Readonly<Record<string, z.ZodMiniType>> = {
   "agentq.self-test/1": selfTestDocument,
   "agentq.version/1": versionDocument,
   "agentq.run/1": runDocument,
+  "agentq.run-preview/1": previewDocument,
   ...QUEUE_DOCUMENTS,
   ...STORE_DOCUMENTS,
 };

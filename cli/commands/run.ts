@@ -2,11 +2,15 @@
 import { Buffer } from "node:buffer";
 import { createReadStream, existsSync } from "node:fs";
 import process from "node:process";
-import { AgentqError } from "../../src/errors.ts";
+import { AgentqError, isAgentqError } from "../../src/errors.ts";
+import { memoryBackend } from "../../src/queuefs/backends/memory.ts";
+import type { QueueBackend } from "../../src/queuefs/contract.ts";
 import {
   type Agent,
   type JobReport,
   type NamedAgent,
+  type PreviewDocument,
+  previewList,
   type RunEvent,
   runJobs,
   type RunOptions,
@@ -18,6 +22,7 @@ import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
 import { escapeLine } from "../output/escape.ts";
 import { describeRun } from "../output/run.ts";
+import { describePreview } from "../output/run-preview.ts";
 import { describeJobs, describeOneJob } from "../output/run-status.ts";
 import { isRoutine } from "../output/states.ts";
 import { terminalColumns } from "../output/table.ts";
@@ -33,11 +38,14 @@ export async function run(
   const [name, ...agent] = args;
   const queues = queuesOf(name!);
   const { signal } = context;
-  if (flags["job-heading"] !== undefined && flags.from === undefined) {
-    throw new AgentqError("usage", "--job-heading needs --from");
+  for (const flag of ["job-heading", "dry-run"]) {
+    if (flags[flag] && flags.from === undefined) {
+      throw new AgentqError("usage", `--${flag} needs --from`);
+    }
   }
   if (flags.status) return showStatus(context, queues, agent, flags);
   const list = flags.from === undefined ? undefined : await listFrom(context, flags);
+  if (flags["dry-run"]) return preview(context, queues, list, flags);
   return await withBackend(context, flags, async (backend) => {
     if (agent.length === 0 && flags.agent === undefined) {
       throw new AgentqError(
@@ -78,6 +86,30 @@ export async function run(
     });
     return document.ok ? 0 : signal.aborted ? STOPPED : 1;
   }, { queue: queues[0], long: true, create: list !== undefined });
+}
+
+async function preview(
+  context: Context,
+  queues: readonly string[],
+  list: RunOptions["list"],
+  flags: Flags,
+): Promise<number> {
+  if (queues.length > 1) throw new AgentqError("usage", "a list needs one queue");
+  const previewIn = (backend: QueueBackend): Promise<PreviewDocument> =>
+    previewList(backend, queues[0]!, {
+      ...context.settings,
+      list,
+      signal: context.signal,
+      checks: { verifyCmd: flags["verify-cmd"] as string | undefined },
+      onProgress: ({ text }) => context.progress.warn(text),
+    });
+  const document = await withBackend(context, flags, previewIn, { queue: queues[0] })
+    // The first run would create it.
+    .catch((error) =>
+      isAgentqError(error, "backend-missing") ? previewIn(memoryBackend()) : Promise.reject(error)
+    );
+  context.print(document, () => describePreview(document));
+  return 0;
 }
 
 /** @throws `list-invalid`, `io-error` */

@@ -52,7 +52,8 @@ export function describeMarks(jobs: readonly JobReport[]): string[] {
 }
 
 /** @param namesEarlier is false if the jobs that landed earlier were named when they were skipped */
-export function describeRun(jobs: readonly JobReport[], namesEarlier: boolean): string {
+export function describeRun(all: readonly JobReport[], namesEarlier: boolean): string {
+  const jobs = all.filter(({ isSetAside }) => !isSetAside);
   const nameOf = namerOf(jobs);
   const lines = jobs.filter(({ state, outcome }) =>
     state !== "landed" || namesEarlier && outcome !== "landed"

@@ -25,7 +25,7 @@ export const RUN_COMMAND: CommandSpec = {
     "The agent gets the job's text on standard input, in a new clone of the branch. Its edits\n" +
     "are submitted with the job's id as their key, and a refusal goes back to it for a repair.\n" +
     "An agent that cannot finish writes why into .agentq-blocked, and then nothing lands.\n" +
-    "Exit codes: 0 every job has landed, 1 some have not, 2 error.",
+    "Exit codes: 0 every job has landed or is not needed, 1 some have not, 2 error.",
   arguments: [
     argument("queue", "the queue, or a list such as high,low with the most urgent first"),
     argument("agent", "the program and its arguments, or with --status a job's id", {
@@ -50,6 +50,12 @@ export const RUN_COMMAND: CommandSpec = {
       argvOnly: true,
       description:
         "with --from, make each heading of this level one job, whose boxes are its steps",
+    },
+    {
+      name: "dry-run",
+      kind: "boolean",
+      argvOnly: true,
+      description: "change nothing, and say what would become of each item of --from",
     },
     {
       name: "status",

@@ -1,7 +1,6 @@
 /** `run` joins a job queue to the landing queue. README.md says where to begin. */
-import { spell, withCallerFlags } from "../advice/spell.ts";
+import { withCallerFlags } from "../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../errors.ts";
-import { assertSameFormat } from "../git/objects/object-format.ts";
 import { rememberingServers } from "../git/transport/http/known-servers.ts";
 import { queueFlagsOf } from "../landing/client/call/caller.ts";
 import type { Context } from "../landing/client/call/context.ts";
@@ -12,15 +11,13 @@ import type { QueueBackend } from "../queuefs/contract.ts";
 import { checkQueueList } from "../queuefs/names.ts";
 import { startWorker, type Worker } from "../queuefs/worker.ts";
 import { type Agent, chooseAdapter } from "./agent/choice.ts";
-import { openCache } from "./base/cache.ts";
 import { cleanUp } from "./clone/cleanup.ts";
-import { clientIn, sourceOf, withContext } from "./base/source.ts";
+import { withContext } from "./base/source.ts";
 import { enqueueList } from "./list/enqueue.ts";
-import { readHistory } from "./list/history.ts";
-import { warningOfNeighbours } from "./list/neighbours.ts";
+import { warnOfNeighbours } from "./list/neighbours.ts";
 import type { RunDocument } from "./rules/document.ts";
 import { summarize } from "./show/summary.ts";
-import { checkedBranch } from "./worker/checked-branch.ts";
+import { groundOf } from "./worker/ground.ts";
 import { createHandler } from "./worker/handler.ts";
 import { nightBefore } from "./job/limits.ts";
 import { keptSlots } from "./worker/old-slots.ts";
@@ -33,7 +30,8 @@ import { createWaiting } from "./base/waiting.ts";
 
 export type { Agent } from "./agent/choice.ts";
 export type { NamedAgent } from "./agent/programs/mod.ts";
-export type { JobReport, RunDocument } from "./rules/document.ts";
+export type { JobReport, PreviewDocument, RunDocument } from "./rules/document.ts";
+export { previewList, type PreviewOptions } from "./worker/preview.ts";
 export { runStatus, type RunStatusOptions } from "./show/status.ts";
 export type { RunEvent, RunOptions } from "./base/options.ts";
 
@@ -104,61 +102,25 @@ async function prepare(
 ): Promise<Run> {
   const { signal } = context;
   const { adapter, how } = chooseAdapter(queues.queues[0]!, agent, options);
-  const origin = await context.origin();
-  const format = await origin.objectFormat?.(signal) ?? undefined;
-  const source = sourceOf(context);
-  if (source.caller && format) assertSameFormat(source.caller.objects.format, format, origin.url);
-  identityLine(source.config, "author");
-  const cache = openCache(source, format);
-  const { branch, namespace, state } = options;
-  const clientOptions = { branch, namespace, state };
-  if (branch !== undefined) {
-    const { refs } = await origin.refs(["refs/heads/"], signal);
-    if (refs.size > 0 && !refs.has(`refs/heads/${branch}`)) {
-      throw missingBranch(context, branch, await cache.branchOf({ namespace, state }, signal));
-    }
-  }
-  const found = await cache.branchOf(clientOptions, signal);
-  const target = {
-    url: source.url,
-    namespace: source.namespace,
-    branch: branch === undefined
-      ? await checkedBranch(context, found, Boolean(options.checks?.verifyCmd))
-      : found,
-  };
-  const landing = { use: clientIn(cache, clientOptions), withOrigin: cache.withOrigin };
+  const ground = await groundOf(context, queues, options);
+  identityLine(ground.source.config, "author");
   const drain = (why: string): void => draining.abort(why);
-  const history = options.list ? await readHistory({ source, cache, target }, signal) : null;
-  const listed = options.list
-    ? await enqueueList({ ...queues, source }, landing, options)
-    : new Map();
-  const listName = options.list?.source?.name;
-  const warning = listName && await warningOfNeighbours(context, listName, target.branch);
-  if (warning) options.onProgress?.({ kind: "warn", text: warning });
+  await warnOfNeighbours(context, ground, options);
+  const survey = options.list && await enqueueList(ground, options, signal);
   const seen = (await messagesOf(queues)).map((one) => ({ ...nameOf(one), token: one.token }));
   return {
-    ...{ ...queues, adapter, source, target, cache, clientOptions, landing, listed, drain },
-    history,
+    ...ground,
+    adapter,
+    drain,
+    listed: survey?.listed ?? new Map(),
+    history: survey?.history ?? null,
     beganAt: Date.now(),
     options: { ...options, agent: how },
-    waiting: createWaiting(queues, landing),
-    night: nightBefore(recordsOf({ ...queues, source })),
+    waiting: createWaiting(queues, ground.landing),
+    night: nightBefore(recordsOf(ground)),
     starts: createStarts(drain, options),
     seen: new Map(seen.map((job) => [labelOf(job), job])),
   };
-}
-
-function missingBranch({ remote }: Context, branch: string, usual: string): AgentqError {
-  const create = spell("submit", {
-    candidate: `${remote}/${usual}`,
-    createBranch: true,
-    branch,
-    remote,
-  });
-  return new AgentqError("branch-unknown", `the origin has no branch ${JSON.stringify(branch)}`, {
-    hint: `Check the name. To create that branch from ${usual}, run ${create}`,
-    details: { branch },
-  });
 }
 
 async function work(run: Run, signal: AbortSignal, draining: AbortSignal): Promise<void> {

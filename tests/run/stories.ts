@@ -22,7 +22,14 @@ export const task = (needs, ...states) => ({
 });
 
 export const factsOf = (job, task) => ({
-  ...{ retries: 0, hasToken: true, usedBy: null, taken: [], listed: new Set(["job", "p", "q"]) },
+  ...{
+    retries: 0,
+    hasToken: true,
+    usedBy: null,
+    isOutdated: false,
+    taken: [],
+    listed: new Set(["job", "p", "q"]),
+  },
   ...{ id: "job", job, task, returns: 0, parents: [], excuse: null, now: 0, show: "show" },
   limits: { maxAttempts: 5, maxRepairs: 2, patienceMs: Infinity },
 });

@@ -5,6 +5,7 @@ import type { DeadLetter, QueueBackend, RetryOptions } from "../../../src/queuef
 import { messageDocument } from "../../../src/queuefs/payload.ts";
 import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import { isQueueName } from "../../../src/queuefs/names.ts";
+import { CANCELLED, kindOfLetter } from "../../../src/run/rules/letters.ts";
 import { shownName } from "../../output/escape.ts";
 import type { CommandModule } from "../../args/spec.ts";
 import type { Context } from "../../context.ts";
@@ -91,6 +92,7 @@ async function retryNamed(
 /**
  * Retries every dead letter that can be retried. If several share an id, only the oldest is retried, because one would
  * replace the other. Those that are unreadable, or whose id is pending or processing, are skipped.
+ * So are the jobs of `agentq run` that have not failed.
  */
 async function retryAll(
   backend: QueueBackend,
@@ -101,7 +103,8 @@ async function retryAll(
   const left: { failed: string; reason: string }[] = [];
   const chosen: string[] = [];
   const ids = new Set<string>();
-  for (const { failedId, id, data } of await backend.failed.list(queue)) {
+  for (const { failedId, id, data, reason } of await backend.failed.list(queue)) {
+    if (["dismissed", "not-needed"].includes(kindOfLetter(reason))) continue;
     if (data === null) left.push({ failed: failedId, reason: "its payload can't be read" });
     else if (ids.has(id)) {
       left.push({
@@ -169,10 +172,27 @@ export const prune: Run = onQueue(async (backend, context, [name, ...failedIds],
   if (backend.kind === "v1") await backend.failed.prune(name!, { failedIds });
   // Check every name first, as retry does, so that a typo is an error and nothing is pruned.
   for (const failedId of new Set(failedIds)) await backend.failed.show(name!, failedId);
-  const pruned = await backend.failed.prune(name!, {
-    ...(failedIds.length > 0 ? { failedIds } : {}),
-    ...(age === undefined ? {} : { before: Date.now() - age }),
+  const before = age === undefined ? undefined : Date.now() - age;
+  const state = optionalState(context);
+  const all = await backend.failed.list(name!);
+  // A cancelled job would return with its list, so it goes only by name.
+  const chosen = all.filter(({ failedId, reason, failedAt }) =>
+    (failedIds.length > 0 ? failedIds.includes(failedId) : reason !== CANCELLED) &&
+    (before === undefined || (failedAt ?? Infinity) < before)
+  );
+  const keepsSome = failedIds.length === 0 && all.some(({ reason }) => reason === CANCELLED);
+  const names = keepsSome ? chosen.map(({ failedId }) => failedId) : failedIds;
+  const pruned = keepsSome && names.length === 0 ? 0 : await backend.failed.prune(name!, {
+    ...(names.length > 0 ? { failedIds: names } : {}),
+    ...(before === undefined ? {} : { before }),
   });
+  if (state && existsSync(join(state, "jobs"))) {
+    const { giveUpTasks } = await import("../../../src/run/worker/cancel.ts");
+    const settings = { ...context.settings, signal: context.signal, state };
+    for (const text of await giveUpTasks(backend, name!, chosen, settings)) {
+      context.progress.warn(text);
+    }
+  }
   context.print(
     { schema: "agentq.queue-prune/1", queue: name, pruned },
     () => String(pruned),

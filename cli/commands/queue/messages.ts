@@ -9,6 +9,10 @@ import { messageDocument } from "../../../src/queuefs/payload.ts";
 import { AgentqError } from "../../../src/errors.ts";
 import { shellWord } from "../../../src/platform/process/shell-word.ts";
 import type { Context } from "../../context.ts";
+import type { DeadLetter, QueueBackend } from "../../../src/queuefs/contract.ts";
+import { partsOf } from "../../../src/run/base/wording.ts";
+import { MAX_JOBS } from "../../../src/run/rules/list-source.ts";
+import { CANCELLED, kindOfLetter } from "../../../src/run/rules/letters.ts";
 import type { CommandModule, Flags } from "../../args/spec.ts";
 import {
   deliverable,
@@ -142,16 +146,38 @@ export const fail: Run = onQueue(async (backend, context, [name, id], flags) => 
   settled(context, "fail", name!, receipts, await backend.fail(name!, receipts, reason));
 });
 
+/** The dead letter of a list's job, unless that is out of the way already. */
+async function failedItem(
+  backend: QueueBackend,
+  queue: string,
+  id: string,
+): Promise<DeadLetter | undefined> {
+  const letter = (await backend.failed.list(queue)).findLast((one) => one.id === id);
+  return letter && partsOf(letter).item !== null && kindOfLetter(letter.reason) !== "dismissed"
+    ? letter
+    : undefined;
+}
+
 export const cancel: Run = onQueue(async (backend, context, [name, id], flags) => {
-  const running = flags.running === true;
   const removed: string[] = [];
   const state = optionalState(context);
   // A job of `agentq run` may have submitted already.
   const mayHaveTask = state && (backend.kind === "origin" || existsSync(join(state, "jobs")));
-  const before = mayHaveTask ? (await backend.messages(name!)).filter((one) => one.id === id) : [];
+  const ofId = async () => (await backend.messages(name!)).filter((one) => one.id === id);
+  // Reading all of a huge queue is slow, and no list is that long.
+  const mayBeJob = mayHaveTask || (await backend.status(name!)).pending <= MAX_JOBS;
+  let before = mayBeJob ? await ofId() : [];
+  const letter = mayBeJob && before.length === 0 && await failedItem(backend, name!, id!);
+  // A dead letter cannot be changed in its place.
+  if (letter) before = await backend.failed.retry(name!, [letter.failedId]).then(ofId);
+  const running = flags.running === true || Boolean(letter);
+  // Without this dead letter, the job's list would add it again.
+  const options = before.some((one) => partsOf(one).item !== null) ? { reason: CANCELLED } : {};
   // The waiting message goes first, because it would start as soon as the running one is gone.
-  if (await backend.cancel(name!, id!)) removed.push("pending");
-  if (running && await backend.cancel(name!, id!, { running })) removed.push("processing");
+  if (await backend.cancel(name!, id!, options)) removed.push("pending");
+  if (running && await backend.cancel(name!, id!, { ...options, running })) {
+    removed.push("processing");
+  }
   const job = {
     queue: name!,
     id: id!,

@@ -46,6 +46,7 @@ const afterStop = ({ kind, reason, detail }: Stop): string =>
 
 interface Situation extends Pick<Job, "round" | "stop" | "pause"> {
   readonly files?: Job["files"];
+  readonly isReworded?: boolean;
   readonly hasPatch: boolean;
   /** What the agent is told of its list. */
   readonly outline?: readonly string[];
@@ -57,7 +58,7 @@ interface Situation extends Pick<Job, "round" | "stop" | "pause"> {
  * comments to a shell and easy to drop. JSON gets none.
  */
 export function promptOf(
-  { round, stop, pause, files, hasPatch, outline = [], checks = [] }: Situation,
+  { round, stop, pause, files, isReworded, hasPatch, outline = [], checks = [] }: Situation,
   text: string,
   notes = "",
 ): string {
@@ -66,6 +67,7 @@ export function promptOf(
   if (isJson(job)) return job;
   const lines = [
     ...pause ? afterPause(pause).split("\n") : [],
+    ...pause && isReworded ? ["The job's text has changed since then."] : [],
     ...files === "older" ? [OLDER_FILES] : [],
     ...hasPatch ? [EARLIER_EDITS] : [],
     ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),

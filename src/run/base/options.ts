@@ -1,5 +1,6 @@
 /** The options of `runJobs`. */
 import * as z from "zod/mini";
+import { realPathOrNull } from "../../git/files.ts";
 import {
   callback,
   clientOptions,
@@ -41,7 +42,7 @@ export interface ListItem {
 }
 
 export interface RunOptions extends Settings {
-  /** Creates the queue if needed, enqueues the jobs that are new, and runs until none can go on. See `readList`. */
+  /** Creates the queue if needed, enqueues the jobs that need it, and runs until none can go on. See `readList`. */
   readonly list?: (readonly ListItem[] & { readonly source?: ListSource }) | undefined;
   /** How often a job's refusal goes back to the agent. Defaults to 2. */
   readonly repairs?: number | undefined;
@@ -97,5 +98,14 @@ export function checkRun(agent: unknown, options: RunOptions): void {
   const named = z.strictObject({ program: text, args: z.optional(z.array(text)) });
   const isNamed = typeof agent === "object" && agent !== null && !Array.isArray(agent);
   validate(isNamed ? named : command, agent, "agent");
+  checkOptions(options);
+}
+
+/** @throws `usage` */
+export function checkOptions(options: RunOptions): void {
   validate(runOptions, options, "options");
 }
+
+/** Tells a list from others that share its queue. */
+export const nameOfList = ({ source }: NonNullable<RunOptions["list"]>): string =>
+  source === undefined ? "" : realPathOrNull(source.name) ?? source.name;

@@ -4,17 +4,17 @@
  */
 import { isAgentqError } from "../../errors.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
-import { hash } from "../../platform/hash.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { Job } from "../rules/fold.ts";
 import type { MarkedCommit } from "../rules/history.ts";
 import { isOwn, type Stamp } from "../rules/owner.ts";
 import { type Landing, taskOrNull } from "./landing.ts";
+import { digestsOf, matches, type Wording } from "./wording.ts";
 
 export interface Claimant {
   readonly token?: string | undefined;
   /** It is missing if this machine has no record of the job. */
-  readonly job?: Pick<Job, "task" | "hasBegun"> | undefined;
+  readonly job?: Pick<Job, "task" | "hasBegun" | "replaces"> | undefined;
 }
 
 export interface Stamped {
@@ -22,16 +22,15 @@ export interface Stamped {
   readonly token: string;
   readonly title?: string | undefined;
   readonly plainTitle?: string | undefined;
+  readonly job?: Pick<Job, "wording">;
 }
 
-const digestOf = (title: string): string => hash("sha256", title).slice(0, 12);
-
-/** The agent may choose the commit's title, so the digest records the job's own. */
-const trailersOf = ({ id, token, title, plainTitle }: Stamped): string[] => [
-  `Job-Stamp: ${token}`,
-  `Job-Id: ${id}`,
-  ...title === undefined ? [] : [`Job-Digest: ${digestOf(plainTitle ?? title)}`],
-];
+function trailersOf({ id, token, title, plainTitle, job }: Stamped): string[] {
+  const digests = title === undefined
+    ? []
+    : digestsOf({ title, plainTitle, wording: job?.wording });
+  return [`Job-Stamp: ${token}`, `Job-Id: ${id}`, ...digests.map((one) => `Job-Digest: ${one}`)];
+}
 
 /** Reads the trailers of each job in a commit's message. */
 export const jobsIn = (message: string): MarkedCommit["jobs"] =>
@@ -94,19 +93,15 @@ async function valuesOf(
   return [...commits?.values() ?? []].flatMap((data) => valuesIn(new TextDecoder().decode(data)));
 }
 
-/** Whether the task is that of a job with this first line. Without a digest, only its own title can show that. */
-export async function isTaskOfTitle(
+/** Whether the task was made for this text. Without a digest, only its title can show that, and a purge removes even that. */
+export async function isTaskOfText(
   landing: Landing,
   task: TaskStatusDocument,
-  { title, plainTitle = title }: {
-    readonly title: string;
-    readonly plainTitle?: string | undefined;
-  },
+  item: Wording,
 ): Promise<boolean> {
   const digests = await valuesOf(landing, task, "Job-Digest");
-  return [title, plainTitle].some((one) =>
-    digests.length > 0 ? digests.includes(digestOf(one)) : task.title === one
-  );
+  if (digests.length > 0) return matches(digests, item);
+  return ["", item.title, item.plainTitle].includes(task.title);
 }
 
 /** Whose token the task has. A task that the job's record names counts as stamped by the job. */
@@ -116,6 +111,7 @@ export async function stampOf(
   { token, job }: Claimant,
 ): Promise<Stamp> {
   if (job?.task === task.number) return "own";
+  if (job?.replaces === task.number) return "other";
   const tokens = await valuesOf(landing, task, "Job-Stamp");
   if (tokens.length === 0) return "none";
   return tokens.some((one) => one === token) ? "own" : "other";

@@ -33,6 +33,8 @@ const recordSchema = z.object({
   title: z.optional(z.string()),
   /** The title without its Markdown marks, if that differs. */
   plainTitle: z.optional(z.string()),
+  /** The list that has the job: its path, or what messages call it. */
+  list: z.optional(z.string()),
   /** The landing queue. Its URL has no password. */
   target: z.optional(targetSchema),
   /** The lease of the delivery that is at work. It stays set if the worker dies. */
@@ -54,7 +56,7 @@ export interface JobRecord extends Readonly<Stored> {
 export interface HeldRecord extends JobRecord {
   /** @throws `stale-delivery` if a later delivery has taken the record */
   update(
-    change: Partial<Pick<Stored, "title" | "plainTitle" | "lease">>,
+    change: Partial<Pick<Stored, "title" | "plainTitle" | "list" | "lease">>,
     ...events: NewEvent[]
   ): void;
 }

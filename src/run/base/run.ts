@@ -6,7 +6,8 @@ import type { Adapter } from "./adapter.ts";
 import type { Cache } from "./cache.ts";
 import type { Source } from "./source.ts";
 import type { Landing } from "./landing.ts";
-import type { History } from "../rules/history.ts";
+import type { History, JobLanding } from "../rules/history.ts";
+import type { Verdict } from "../rules/list.ts";
 import type { Start } from "../rules/limit.ts";
 import type { ListItem, RunOptions } from "./options.ts";
 import { type JobName, type JobRecord, recordsIn, type Target } from "./records.ts";
@@ -20,19 +21,33 @@ export interface Queues {
 
 export interface Listed extends ListItem {
   readonly title: string;
+  readonly wording: string;
   /** Its place in the list, counted from 0. */
   readonly index: number;
+  readonly verdict: Verdict;
+  /** The token of its message before this run. That message may have an earlier text. */
+  readonly token: string | undefined;
   /** The task that it had before this run. */
   readonly task: TaskStatusDocument | undefined;
+  /** The commits with its id, or else those of a job with its title. */
+  readonly landing: JobLanding | undefined;
 }
 
-export interface Run extends Queues {
-  readonly adapter: Adapter;
-  readonly options: RunOptions;
-  readonly beganAt: number;
+/** What a run knows before it takes a job. */
+export interface Ground extends Queues {
   readonly source: Source;
   readonly target: Target;
   readonly cache: Cache;
+  /** They select the landing queue. */
+  readonly clientOptions: ClientOptions;
+  /** It goes on working after the run is stopped. */
+  readonly landing: Landing;
+}
+
+export interface Run extends Ground {
+  readonly adapter: Adapter;
+  readonly options: RunOptions;
+  readonly beganAt: number;
   /** The jobs of the option `list`, by their ids. */
   readonly listed: ReadonlyMap<string, Listed>;
   /** The jobs on the branch when the run began. It is null without a list. */
@@ -42,10 +57,6 @@ export interface Run extends Queues {
   readonly night: Start[];
   /** Takes no further job, and ends the run after those that it holds. `why` completes "the run ends, because". */
   drain(why: string): void;
-  /** They select the landing queue. */
-  readonly clientOptions: ClientOptions;
-  /** It goes on working after the run is stopped. */
-  readonly landing: Landing;
   readonly starts: Starts;
   /** The jobs that were waiting at the start, or have been delivered since, by `labelOf`. */
   readonly seen: Map<string, JobName & { readonly token?: string | undefined }>;

@@ -2,7 +2,6 @@
 import { spell } from "../../advice/spell.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import type { Job as Message } from "../../queuefs/contract.ts";
-import { withoutNotes } from "../../queuefs/note.ts";
 import type { HandlerContext } from "../../queuefs/worker/types.ts";
 import { clientIn } from "../base/source.ts";
 import { openWorkplace, type Workplace } from "../clone/workplace.ts";
@@ -13,16 +12,18 @@ import type { Run } from "../base/run.ts";
 import type { Reservation } from "../base/starts.ts";
 import { holdsClaim, renewClaim } from "../base/claims.ts";
 import { type Landing, taskOrNull } from "../base/landing.ts";
-import { isTaskOfTitle, stampOf } from "../base/ownership.ts";
+import { isTaskOfText, stampOf } from "../base/ownership.ts";
+import { partsOf } from "../base/wording.ts";
 
 /** What the landing queue has under the job's id. */
 export interface Key {
   /** The job's own task. Its own claim is not shown. */
   readonly task: TaskStatusDocument | null;
-  /** The number of another job's task that keeps the id. */
-  readonly usedBy: number | null;
-  /** The job's new task takes the key over from an earlier one. */
-  readonly replaces: boolean;
+  /** Any other task that has the key. See `ownerOf`. */
+  readonly other: {
+    readonly task: TaskStatusDocument;
+    readonly is: Exclude<ReturnType<typeof ownerOf>, "own">;
+  } | null;
 }
 
 export interface Delivery {
@@ -37,8 +38,9 @@ export interface Delivery {
   readonly reservation: Reservation;
   /** The command that shows the job's task. */
   readonly show: string;
-  /** The job's text has the note of a retry. */
-  readonly hasNote: boolean;
+  readonly parts: ReturnType<typeof partsOf>;
+  /** The newest text of its item, without notes. Null unless a list has added the job. */
+  readonly item: string | null;
   readKey(): Promise<Key>;
   /** @throws if the job has been cancelled, or has gone to another worker */
   assertHeld(): Promise<void>;
@@ -59,8 +61,10 @@ export function openDelivery(
   const options = { ...run.clientOptions, signal };
   const landing = { ...run.landing, use: clientIn(cache, options) };
   const queue = { ...target, signal };
-  const text = new TextDecoder().decode(message.data);
-  const hasNote = withoutNotes(text) !== text;
+  const parts = partsOf(message);
+  const listed = parts.item === null ? undefined : run.listed.get(id);
+  // A message that is newer than this run may come from a newer list.
+  const item = listed && listed.token === message.token ? listed.text : parts.item;
 
   async function assertHeld(): Promise<void> {
     await context.renew?.();
@@ -69,25 +73,26 @@ export function openDelivery(
 
   async function readKey(): Promise<Key> {
     const task = await taskOrNull(landing, id);
-    if (task === null) return { task, usedBy: null, replaces: false };
-    const stamp = await stampOf(landing, task, record);
-    const item = run.listed.get(id);
-    const isListed = stamp !== "own" && item !== undefined &&
-      await isTaskOfTitle(landing, task, item);
-    const owner = ownerOf(task, { stamp, job: record.job, hasNote, isListed });
-    if (owner === "replaced") return { task: null, usedBy: null, replaces: true };
-    if (owner === "other") return { task: null, usedBy: task.number, replaces: false };
+    if (task === null) return { task, other: null };
+    const { title, plainTitle, job } = record;
+    const item = { title: title ?? "", plainTitle, wording: job.wording };
+    const isListed = parts.item !== null || run.listed.has(id);
+    const isSame = isListed && await isTaskOfText(landing, task, item);
+    const owner = ownerOf(task, {
+      job,
+      stamp: await stampOf(landing, task, record),
+      isRetried: parts.isRetried,
+      isByHand: parts.item === null,
+      text: !isListed ? null : isSame ? "same" : "other",
+    });
+    if (owner !== "own") return { task: null, other: { task, is: owner } };
     const isOwnClaim = task.claimedBy !== null &&
       await landing.withOrigin((origin) => holdsClaim(origin, queue, token));
-    return {
-      task: isOwnClaim ? { ...task, claimedBy: null } : task,
-      usedBy: null,
-      replaces: false,
-    };
+    return { task: isOwnClaim ? { ...task, claimedBy: null } : task, other: null };
   }
 
   return {
-    ...{ run, record, message, context, signal, landing, hasNote, readKey, assertHeld },
+    ...{ run, record, message, context, signal, landing, parts, item, readKey, assertHeld },
     place: openWorkplace(run, record, {
       ...options,
       onProgress: (event) => onProgress?.({ ...event, id }),
@@ -103,3 +108,7 @@ export function openDelivery(
     },
   };
 }
+
+/** The job's text, as its agent gets it. @throws `payload-invalid` */
+export const textOf = ({ item, parts, message }: Delivery): string =>
+  item === null ? message.text() : item + parts.notes;

@@ -9,7 +9,7 @@ import { type Closing, endingAfter } from "../rules/ending.ts";
 import type { Task } from "../rules/task.ts";
 import { isDeadLetter } from "../rules/view.ts";
 import type { Delivery } from "./delivery.ts";
-import { withdraw } from "./withdrawal.ts";
+import { withdraw } from "../clone/withdrawal.ts";
 
 async function leftOutOf({ record, place }: Delivery, task: Task): Promise<string[]> {
   const { clone, work } = record.job;
@@ -49,7 +49,7 @@ export async function close(delivery: Delivery, closing: Closing): Promise<Error
   const { publicReason } = closing;
   const prefix = ending.kind === "exhausted" ? "no attempt is left\ncaused by: " : "";
   const next = ending.command === null ? "" : `\nNext, run: ${ending.command}`;
-  const isFailure = ending.kind !== "not-needed" && ending.kind !== "follows";
+  const isFailure = !["not-needed", "follows", "changed", "dismissed"].includes(ending.kind);
   const error = new (isFailure ? PermanentFailure : Dismissal)(prefix + ending.reason + next);
   return publicReason === undefined ? error : withSummary(error, prefix + publicReason);
 }

@@ -1,37 +1,43 @@
 /** The loop of one delivery: read the facts, decide, act, and append to the record. */
 import { systemClock } from "../../platform/clock.ts";
-import { saveText } from "../base/logs.ts";
+import { markReplacement } from "../../landing/clone/working-copy/job-call.ts";
 import { takeHookWarnings } from "../clone/hooks.ts";
-import { FROM_LIST } from "../list/enqueue.ts";
 import { admit } from "../rules/admit.ts";
 import { type Action, decide, type Exit, type Facts, isExit, progressOf } from "../rules/decide.ts";
 import { newestTicket } from "../rules/task.ts";
 import { excuseFor, limitsOf } from "./limits.ts";
 import type { Delivery, Key } from "./delivery.ts";
-import { readJob } from "../base/job-text.ts";
-import { readDependencies, readParents, retryFollowers } from "./parents.ts";
-import { begin, repair, requeue, update, wait } from "./rounds.ts";
+import { readParents, retryFollowers } from "./parents.ts";
+import { begin, repair, replace, requeue, update, wait } from "./rounds.ts";
 import { recover, start } from "./start.ts";
 import { submit } from "./submit.ts";
+import { readText } from "./text.ts";
 
 /** A replica may be behind, and `cancel` records its reason up to this long after it has stopped a ticket. */
 const LAG_MS = 2000;
 
-async function resume({ run, record, message, hasNote }: Delivery, { task }: Key): Promise<void> {
+async function resume({ run, record, message, parts }: Delivery, { task }: Key): Promise<void> {
   await retryFollowers(run, record.id);
   const retries = message.manualRetries ?? 0;
-  record.update({}, { type: "retried", retries, ticket: newestTicket(task), hasNote });
+  record.update({}, {
+    type: "retried",
+    retries,
+    ticket: newestTicket(task),
+    hasNote: parts.notes !== "",
+  });
 }
 
 async function factsOf(
   { run, record: { id, job }, record, message, landing, show }: Delivery,
-  { task, usedBy }: Key,
+  { task, other }: Key,
   parents: readonly string[],
   taken: Facts["taken"],
 ): Promise<Facts> {
   const mayBegin = task === null && (job.work === "none" || job.work === "failed");
   return {
-    ...{ id, job, task, usedBy, taken, show },
+    ...{ id, job, task, taken, show },
+    usedBy: other?.is === "other" ? other.task.number : null,
+    isOutdated: other?.is === "outdated",
     returns: message.attempts,
     retries: message.manualRetries ?? 0,
     hasToken: message.token !== undefined,
@@ -41,20 +47,6 @@ async function factsOf(
     excuse: excuseFor(run, record),
     now: Date.now(),
   };
-}
-
-/** Reads the job's text, and returns the ids that its `After:` lines name. */
-async function readText(delivery: Delivery): Promise<readonly string[]> {
-  const { run, record, message, landing, signal } = delivery;
-  const isNew = !record.job.hasBegun && !run.waiting.isDeferred(record);
-  const text = message.text();
-  const after = await readDependencies(run, landing, { id: record.id, text, isNew }, signal);
-  for (const warning of after.warnings) delivery.tell("warn", warning);
-  const { title } = readJob(record.id, text, after.lines);
-  const plainTitle = run.listed.get(record.id)?.plainTitle;
-  if (record.title !== title) record.update({ title, plainTitle });
-  saveText(record, text);
-  return after.keys;
 }
 
 /** Returns the key as it is afterwards, or null if it has to be read again. */
@@ -68,6 +60,9 @@ async function act(delivery: Delivery, step: Action, key: Key, facts: Facts): Pr
     case "adopt":
       await place.note({ type: "adopted", task: task!.number });
       return key;
+    case "replace":
+      await replace(delivery, key.other!.task);
+      return null;
     case "begin":
       await begin(delivery);
       return key;
@@ -104,10 +99,14 @@ async function act(delivery: Delivery, step: Action, key: Key, facts: Facts): Pr
 
 /** @throws {PermanentFailure} if the job's text cannot be used, and any fault */
 export async function deliver(delivery: Delivery): Promise<Exit> {
-  const { run, record, place, message, signal, readKey } = delivery;
-  const isOffList = run.options.list !== undefined && !run.listed.has(record.id) &&
-    message.text().includes(FROM_LIST);
-  const admission = admit({ ...record, clone: await place.enter(), isOffList });
+  const { run, record, place, parts, signal, readKey } = delivery;
+  const listed = parts.item === null ? undefined : run.listed.get(record.id);
+  const admission = admit({
+    ...record,
+    clone: await place.enter(),
+    isOffList: run.options.list ? parts.item !== null && !listed : record.job.isSetAside,
+    verdict: parts.isRetried ? null : listed?.verdict ?? null,
+  });
   if (admission.do === "abandon") {
     if (admission.hasCrashed) await recover(delivery, false);
     await place.drop();
@@ -118,6 +117,9 @@ export async function deliver(delivery: Delivery): Promise<Exit> {
   for (let key = await readKey();;) {
     const { clone } = record.job;
     for (const warning of clone ? takeHookWarnings(clone) : []) delivery.tell("warn", warning);
+    if (clone !== null && key.other?.is === "replaced") {
+      markReplacement(clone, key.other.task.number);
+    }
     const facts = await factsOf(delivery, key, parents, taken);
     const step = decide(facts);
     if (isExit(step)) return step;
@@ -127,7 +129,7 @@ export async function deliver(delivery: Delivery): Promise<Exit> {
     if (known === null && isRepeat) await systemClock.sleep(LAG_MS, signal);
     key = known ?? await readKey();
     // A cancel that came just before a new ticket has found nothing to withdraw.
-    if (key.task && newestTicket(key.task) !== newestTicket(facts.task)) {
+    if (newestTicket(key.task) !== newestTicket(facts.task)) {
       await delivery.assertHeld();
     }
   }

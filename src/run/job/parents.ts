@@ -65,8 +65,16 @@ export async function readParents(
   const parents: Parent[] = [];
   for (const id of ids.map((one) => one.slice(0, MAX_ID))) {
     const letter = letters.findLast((one) => one.id === id)?.reason ?? null;
-    const task = await taskOrNull(landing, id);
-    parents.push({ id, isInQueue: queued.has(id), isCircular: isCircular(id), letter, task });
+    const hasLandedEarlier = run.listed.get(id)?.verdict.kind === "landed-earlier";
+    const task = hasLandedEarlier ? null : await taskOrNull(landing, id);
+    parents.push({
+      id,
+      isInQueue: queued.has(id),
+      isCircular: isCircular(id),
+      hasLandedEarlier,
+      letter,
+      task,
+    });
   }
   return parents;
 }

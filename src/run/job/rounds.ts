@@ -9,10 +9,10 @@ import { isFault } from "../base/faults.ts";
 import { inClone } from "../clone/clones.ts";
 import { hasOwnCommits } from "../clone/stray-work.ts";
 import type { Round } from "../rules/events.ts";
-import { isInConflict, newestTicket } from "../rules/task.ts";
+import { isInConflict, isOpen, newestTicket, whyGivenUp } from "../rules/task.ts";
 import type { CheckOptions } from "../base/options.ts";
 import type { Delivery, Key } from "./delivery.ts";
-import { REASONS } from "./withdrawal.ts";
+import { cancelTask, REASONS } from "../clone/withdrawal.ts";
 
 function landerOptions({ run }: Delivery): Omit<CheckOptions, "verifyCmd" | "verifyTimeout"> {
   const { verifyCmd: _command, verifyTimeout: _timeout, ...lander } = run.options.checks ?? {};
@@ -39,6 +39,14 @@ export async function begin(delivery: Delivery): Promise<void> {
   await open(delivery, "job", null);
 }
 
+export async function replace(
+  { landing, place }: Delivery,
+  task: TaskStatusDocument,
+): Promise<void> {
+  if (isOpen(task)) await cancelTask(landing, task, "reworded");
+  await place.note({ type: "replaced", task: task.number });
+}
+
 /** It only fast-forwards. A merge would commit unfinished work through the project's hooks. */
 export async function update({ run, record, place, reservation }: Delivery): Promise<void> {
   reservation.make();
@@ -55,7 +63,7 @@ export async function update({ run, record, place, reservation }: Delivery): Pro
 
 /** Returns null if another clone has been quicker. This one could then never reopen the task, but a new one can. */
 async function reopen({ place }: Delivery, task: TaskStatusDocument): Promise<TaskDocument | null> {
-  const revive = task.ended?.reason === REASONS.dead;
+  const revive = task.ended?.reason === REASONS.dead || whyGivenUp(task) === "setAside";
   const reopened = await place.use((client) => client.reopen(task.number, { revive }))
     .catch((error) => isAgentqError(error, "task-taken") ? null : Promise.reject(error));
   if (reopened?.outcome === "reopened") return reopened;

@@ -13,7 +13,7 @@ import { attemptOf, type Facts } from "../rules/decide.ts";
 import { isFresh } from "../rules/fold.ts";
 import { noteStart } from "./limits.ts";
 import { RENEWAL_MS } from "../base/claims.ts";
-import type { Delivery } from "./delivery.ts";
+import { type Delivery, textOf } from "./delivery.ts";
 
 /** @param isHeld the delivery has entered the clone, so the agent's processes have ended */
 export async function recover({ place, record: { job } }: Delivery, isHeld = true): Promise<void> {
@@ -50,7 +50,7 @@ export async function start(
     const began = Date.now();
     const prompt = promptOf(
       { ...job, hasPatch, outline, checks: checksOf(run, record) },
-      message.text(),
+      textOf(delivery),
       notes,
     );
     const asked = { ...context, attempt: attemptOf(facts) };

@@ -75,7 +75,8 @@ function messageOf({ record }: Delivery, task: Task, isEdited: boolean): string 
 
 /** Returns the key as it is afterwards. */
 export async function submit(delivery: Delivery, known: Key): Promise<Key> {
-  const { task, replaces: again } = known;
+  const { task } = known;
+  const again = known.other?.is === "replaced";
   const { run: { options: { checks } }, record: { id: key, job }, place, readKey } = delivery;
   const [clone, before] = [job.clone!, job.round?.ticket ?? null];
   const head = inClone(clone, (opened) => opened.head().oid);

@@ -1,82 +1,124 @@
-/** Enqueues the jobs of a list that are new. A job is known by its id, and its first line distinguishes it from others. */
-import { AgentqError } from "../../errors.ts";
-import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
+/** Carries out what rules/list.ts has decided about the items of a list. */
+import { isAgentqError } from "../../errors.ts";
 import { formatDate } from "../../platform/format.ts";
-import { quoted } from "../../queuefs/names.ts";
-import { titleOfText } from "../base/job-text.ts";
-import type { Landing } from "../base/landing.ts";
-import { isTaskOfTitle } from "../base/ownership.ts";
-import { hasLanded } from "../rules/task.ts";
 import type { RunOptions } from "../base/options.ts";
-import { lettersOf, type Listed, messagesOf, recordsOf } from "../base/run.ts";
+import type { Ground, Listed } from "../base/run.ts";
+import type { PreviewDocument } from "../rules/document.ts";
+import type { Ending } from "../rules/events.ts";
+import { FROM_LIST, kindOfLetter } from "../rules/letters.ts";
+import type { Verdict } from "../rules/list.ts";
+import { viewOfEnding } from "../rules/view.ts";
+import { type Aside, jobsAside, setAside } from "./aside.ts";
+import { type Survey, surveyList } from "./survey.ts";
 
-/** It ends the text of each job that a list has added. */
-export const FROM_LIST = "\n\n# agentq: This job is from a list.";
+const HAS_SECRET: Verdict = {
+  do: "skip",
+  kind: "held",
+  reason:
+    "its text has a secret, which the queue in the origin would publish. Take it out of the list",
+};
 
-function takenId(id: string, title: string, other: string, where: string): AgentqError {
-  return new AgentqError(
-    "list-invalid",
-    `the list's job ${quoted(title)} has the id ${id}, which belongs to ${quoted(other)} ${where}`,
-    {
-      hint:
-        "Nothing was enqueued. If they are one job, take it off the list. Otherwise enqueue it by hand, with another id.",
-      details: { id },
-    },
-  );
+/** These dead letters say nothing once their item has landed. */
+const OUTDATED: readonly Ending["kind"][] = ["changed", "dismissed", "not-needed"];
+
+/** How an item that is held or skipped stands. */
+export function endingOfItem({ verdict, task, landing }: Listed): Ending | null {
+  const { kind } = verdict;
+  const reason = verdict.reason ?? null;
+  if (kind === undefined) return null;
+  if (kind !== "landed-earlier") return { kind, reason, command: null };
+  const landedAt = (task?.landed ? task.endedAt : null) ?? landing?.time ?? task?.endedAt ?? null;
+  return { kind, reason, command: null, landedAt };
 }
 
-function whySkipped(task: TaskStatusDocument): string {
-  if (!hasLanded(task)) return `its task is ${task.state}`;
-  return task.endedAt === null ? "it has landed" : `it landed on ${formatDate(task.endedAt)}`;
+function reasonOf(item: Listed): string | null {
+  const { kind, reason = null, landedAt } = endingOfItem(item) ?? {};
+  if (kind === "approval") return "it needs approval";
+  if (kind !== "landed-earlier") return reason;
+  return landedAt ? `it landed on ${formatDate(landedAt)}` : "it has landed";
 }
 
-/** Returns the jobs of the list by their ids. @throws `list-invalid`, `limit-exceeded` */
+export function previewOf({ listed }: Survey, aside: readonly Aside[]): PreviewDocument["items"] {
+  const items = [...listed.values()].map((item) => {
+    const { id, title, line = null, verdict } = item;
+    const ending = endingOfItem(item);
+    const state = ending && viewOfEnding(ending, 0).state;
+    return { id, title, line, action: verdict.do, state, reason: reasonOf(item) };
+  });
+  const rest = { line: null, action: "set-aside", state: null, reason: null } as const;
+  return [...items, ...aside.map(({ id, title }) => ({ id, title, ...rest }))];
+}
+
+/** Returns the items that the backend refuses for a secret. Halving finds them in few requests. */
+async function enqueueItems(ground: Ground, items: readonly Listed[]): Promise<Listed[]> {
+  if (items.length === 0) return [];
+  const messages = items.map(({ id, text }) => ({
+    id,
+    data: new TextEncoder().encode(text + FROM_LIST),
+  }));
+  try {
+    await ground.backend.enqueue(ground.queues[0]!, messages);
+    return [];
+  } catch (error) {
+    if (!isAgentqError(error, "secret-found")) throw error;
+    if (items.length === 1) return [...items];
+    const first = await enqueueItems(ground, items.slice(0, items.length >> 1));
+    return [...first, ...await enqueueItems(ground, items.slice(items.length >> 1))];
+  }
+}
+
+/** A job that is done leaves no message and no outdated letter. A follower that is released returns. */
+async function tidy({ backend, queues: [queue] }: Ground, survey: Survey): Promise<void> {
+  const failedIds: string[] = [];
+  for (const { id, verdict } of survey.listed.values()) {
+    const letters = survey.letters.get(id) ?? [];
+    if (verdict.do === "skip" && survey.messages.has(id)) await backend.cancel(queue!, id);
+    if (verdict.do === "retry") {
+      await backend.failed.retry(queue!, [letters.at(-1)!.failedId]).catch((error) => {
+        // Another machine has been quicker.
+        if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
+      });
+    } else if (verdict.kind === "landed-earlier") {
+      const outdated = letters.filter(({ reason }) => OUTDATED.includes(kindOfLetter(reason)));
+      failedIds.push(...outdated.map(({ failedId }) => failedId));
+    }
+  }
+  if (failedIds.length > 0) await backend.failed.prune(queue!, { failedIds });
+}
+
+const DONE: Readonly<Record<PreviewDocument["items"][number]["action"], string>> = {
+  "add": "added",
+  "adopt": "added, to go on with its task",
+  "update": "updated",
+  "continue": "in the queue already",
+  "retry": "back in the queue",
+  "hold": "not started",
+  "skip": "skipped",
+  "set-aside": "set aside",
+};
+
+/** @throws `limit-exceeded` */
 export async function enqueueList(
-  queues: Parameters<typeof recordsOf>[0],
-  landing: Landing,
+  ground: Ground,
   { list = [], onProgress }: RunOptions,
-): Promise<Map<string, Listed>> {
-  const listed = new Map<string, Listed>();
-  const { backend, queues: [queue] } = queues;
-  await backend.create(queue!);
-  // A job submits or fails before it leaves its queue, so in this order it is seen.
-  const messages = new Map((await messagesOf(queues)).map((one) => [one.id, one]));
-  const letters = new Map((await lettersOf(queues)).map((one) => [one.id, one]));
-  const all = list.length === 0 ? [] : await landing.use((client) => client.tasks());
-  const tasks = new Map(all.toReversed().map((task) => [task.key, task]));
-  const begun = new Set(recordsOf(queues).filter(({ job }) => job.runs > 0).map(({ id }) => id));
-  const skipped = new Map<string, string>();
-  for (const [index, item] of list.entries()) {
-    const { id, text } = item;
-    const plainTitle = item.plainTitle &&
-      titleOfText(id, new TextEncoder().encode(item.plainTitle))!;
-    const title = titleOfText(id, new TextEncoder().encode(text)) ?? "";
-    const [known, task] = [messages.get(id) ?? letters.get(id), tasks.get(id)];
-    const stored = known?.data && new TextDecoder().decode(known.data).split(FROM_LIST, 1)[0];
-    const other = known?.data && stored !== text ? titleOfText(id, known.data) : title;
-    if (other !== title && other !== plainTitle) {
-      throw takenId(id, title, other ?? "", `in the queue ${queue}`);
-    }
-    if (task && !await isTaskOfTitle(landing, task, { title, plainTitle })) {
-      throw takenId(id, title, task.title, `(task ${task.number})`);
-    }
-    listed.set(id, { ...item, title, plainTitle, index, task });
-    const since = stored && stored !== text ? ", with an earlier text" : "";
-    // The new text replaces the old one, unless that would lose work.
-    const isUntouched = messages.get(id)?.state === "pending" && !task && !begun.has(id);
-    if (since && isUntouched) continue;
-    if (messages.has(id)) skipped.set(id, `in the queue already${since}`);
-    else if (task && (hasLanded(task) || !known)) {
-      skipped.set(id, `skipped, because ${whySkipped(task)}`);
-    } else if (known) skipped.set(id, `skipped, because it is a dead letter${since}`);
+  signal: AbortSignal,
+): Promise<Survey> {
+  await ground.backend.create(ground.queues[0]!);
+  const survey = await surveyList(ground, list, signal);
+  const { listed, messages } = survey;
+  const aside = jobsAside(survey, list);
+  await setAside(ground, survey, aside);
+  await tidy(ground, survey);
+  const items = [...listed.values()];
+  // These come first, because they start no agent, and so must not wait behind a cap.
+  const held = items.filter(({ id, verdict }) => verdict.do === "hold" && !messages.has(id));
+  const added = items.filter(({ verdict }) => ["add", "adopt", "update"].includes(verdict.do));
+  for (const item of await enqueueItems(ground, [...held, ...added])) {
+    listed.set(item.id, { ...item, verdict: HAS_SECRET });
   }
-  const added = list.filter(({ id }) => !skipped.has(id))
-    .map(({ id, text }) => ({ id, data: new TextEncoder().encode(text + FROM_LIST) }));
-  if (added.length > 0) await backend.enqueue(queue!, added);
-  for (const [id, { title }] of listed) {
-    const done = messages.has(id) ? "updated" : "added";
-    const text = skipped.get(id) ?? done;
-    onProgress?.({ kind: "list", id, text: `${text}: ${title}` });
+  for (const { id, title, action, reason } of previewOf(survey, aside)) {
+    const text = `${DONE[action]}${reason === null ? "" : `, because ${reason}`}: ${title}`;
+    onProgress?.({ kind: "list", id, text });
   }
-  return listed;
+  return survey;
 }

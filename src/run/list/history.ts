@@ -12,7 +12,7 @@ import { AGENTQ_REVERT, revertRecordsIn } from "../../merge/gate/reverts.ts";
 import { replaceFileDurable } from "../../platform/fs/durable.ts";
 import { quietly } from "../../platform/quietly.ts";
 import { jobsIn } from "../base/ownership.ts";
-import type { Run } from "../base/run.ts";
+import type { Ground } from "../base/run.ts";
 import { inClone } from "../clone/clones.ts";
 import { type History, historySchema, type MarkedCommit, NO_HISTORY } from "../rules/history.ts";
 
@@ -56,18 +56,36 @@ export function historyAt(repository: Repository, tip: Oid | null, known: Histor
   return { tip, commits: [...goesOn ? known.commits : [], ...added] };
 }
 
+export interface BranchHistory {
+  readonly history: History;
+  /** Those of the commits that the branch has. */
+  contains(commits: readonly Oid[]): Set<Oid>;
+}
+
 /** It reads the whole history from the jobs' cache, so the depth of the caller's clone does not matter. */
 export async function readHistory(
-  { source, cache, target }: Pick<Run, "source" | "cache" | "target">,
+  { source, cache, target }: Ground,
   signal: AbortSignal,
-): Promise<History> {
+): Promise<BranchHistory> {
   const path = join(source.directory, "history.json");
   const known = attempt(() => historySchema.parse(JSON.parse(readText(path) ?? ""))) ?? NO_HISTORY;
+  const from = await cache.refresh(signal);
   const history = inClone(
-    await cache.refresh(signal),
+    from,
     (repository) =>
       historyAt(repository, repository.refs.get(`refs/heads/${target.branch}`) ?? null, known),
   );
   if (history !== known) quietly(() => replaceFileDurable(path, JSON.stringify(history)));
-  return history;
+  const { tip } = history;
+  return {
+    history,
+    contains: (commits) =>
+      inClone(
+        from,
+        ({ objects }) =>
+          new Set(
+            commits.filter((oid) => tip && objects.has(oid) && isAncestor(objects, oid, tip)),
+          ),
+      ),
+  };
 }

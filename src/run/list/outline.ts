@@ -9,7 +9,7 @@ import { writingTo } from "../../platform/fs/durable.ts";
 import type { JobRecord } from "../base/records.ts";
 import { lettersOf, type Listed, type Run } from "../base/run.ts";
 import { BLOCKED_FILE, inClone, PLAN_FILE, staysPrivate } from "../clone/clones.ts";
-import { landingsIn } from "../rules/history.ts";
+import { type JobLanding, landingsIn } from "../rules/history.ts";
 import { kindOfLetter } from "../rules/letters.ts";
 import { historyAt } from "./history.ts";
 
@@ -46,6 +46,15 @@ async function marksIn(run: Run, clone: string): Promise<(id: string) => string>
   };
 }
 
+function earlierWork({ id }: Listed, { id: other, commit, isUndone }: JobLanding): string {
+  if (other !== id) {
+    return `A job with the same title has landed as commit ${commit}. Check whether it has done your item.`;
+  }
+  return isUndone
+    ? `This job has landed before, as commit ${commit}, which was then reverted.`
+    : `This job has landed with an earlier text, as commit ${commit}. Do what is still missing.`;
+}
+
 function itemsAround({ options, listed }: Run, { index }: Listed): Listed[] {
   const first = Math.max(0, Math.min(index - MAX_ITEMS / 2, listed.size - MAX_ITEMS));
   return options.list!.slice(first, first + MAX_ITEMS).map(({ id }) => listed.get(id)!);
@@ -66,6 +75,7 @@ export async function outlineFor(
   const plan = run.options.list!.source?.text ?? null;
   const lines = [
     ...item.fields === undefined ? [] : [`The other fields of your item are: ${item.fields}`],
+    ...item.landing === undefined ? [] : [earlierWork(item, item.landing)],
     ...plan === null && run.listed.size === 1 ? [] : [ONLY_YOURS],
   ];
   if (plan !== null && writePlan(clone, plan)) {

@@ -8,7 +8,7 @@ import { hash } from "../../platform/hash.ts";
 import { decodeSavedText } from "../../platform/text.ts";
 import { secretsIn } from "../../secrets/known-secrets.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
-import type { ListSource } from "../rules/list-source.ts";
+import { type ListSource, MAX_JOBS } from "../rules/list-source.ts";
 import { hasBox, readChecklist } from "./checklist.ts";
 import { fieldsText } from "./fields.ts";
 import { beginsLikeJson, issuesIn } from "./issues.ts";
@@ -35,7 +35,6 @@ export interface ReadListOptions {
 const levelSchema = z.optional(z.int().check(z.gte(1), z.lte(6)));
 
 export const MAX_LIST_BYTES: number = 32 * 1024 * 1024;
-const MAX_JOBS = 10_000;
 /** Bounds the memory of the Markdown parser. */
 const MAX_LINES = 200_000;
 /** What the origin backend takes. */

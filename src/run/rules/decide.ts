@@ -1,14 +1,24 @@
 /** Chooses a job's next step. The facts are read before every step, so a job may stop anywhere and go on in any process. */
 import type { Ending, Outcome, Stop } from "./events.ts";
 import type { Job } from "./fold.ts";
-import { BLOCKED, comesAfter, heldBy, kindOfLetter, NO_CHANGE, NOT_NEEDED } from "./letters.ts";
+import {
+  BLOCKED,
+  CANCELLED,
+  comesAfter,
+  heldBy,
+  kindOfLetter,
+  NO_CHANGE,
+  NOT_NEEDED,
+} from "./letters.ts";
 import type { Excuse } from "./limit.ts";
-import { hasLanded, isInConflict, isQueued, newestTicket, type Task } from "./task.ts";
+import { hasLanded, isInConflict, isQueued, newestTicket, type Task, whyGivenUp } from "./task.ts";
 
 /** A job that an `After:` line names, in the job's text or in its agent's answer. */
 export interface Parent {
   readonly id: string;
   readonly isInQueue: boolean;
+  /** It was on the branch when the run began, perhaps through another branch. */
+  readonly hasLandedEarlier: boolean;
   /** It waits for the job that names it, directly or through others. */
   readonly isCircular: boolean;
   /** The reason of its dead letter. */
@@ -27,6 +37,8 @@ export interface Facts {
   readonly task: Task | null;
   /** The number of another job's task that has the job's id as its key. */
   readonly usedBy: number | null;
+  /** The key has a task in whose place the job is done again. */
+  readonly isOutdated: boolean;
   /** `progressOf` each step that this delivery has taken. */
   readonly taken: readonly string[];
   readonly parents: readonly Parent[];
@@ -66,6 +78,8 @@ export type Action =
   | { do: "resume" }
   /** Store that the task is the job's. */
   | { do: "adopt" }
+  /** Cancel the outdated task if it is open, and store `replaced`. */
+  | { do: "replace" }
   /** Read the task again after a moment. */
   | { do: "linger" }
   /** End the processes of an open start, measure its clone, and store `crashed`. */
@@ -201,6 +215,8 @@ function answer(news: Outcome | Stop, facts: Facts): Step | null {
 const HOLDING: Partial<Record<Ending["kind"], string>> = {
   "blocked": "is blocked",
   "no-change": "has changed nothing",
+  "changed": "has a new text",
+  "dismissed": "was given up",
   "follows": "waits too",
 };
 
@@ -208,7 +224,7 @@ function obstacleOf(parent: Parent, facts: Facts): Step | null {
   const { id, isInQueue, isCircular, letter, task } = parent;
   const fail = (why: string): Step => giveUp("failed", comesAfter(id) + why);
   if (id === facts.id) return fail("which is the job itself");
-  if (task !== null && hasLanded(task)) return null;
+  if (parent.hasLandedEarlier || task !== null && hasLanded(task)) return null;
   if (task === null && !isInQueue && kindOfLetter(letter ?? "") === "not-needed") return null;
   if (isCircular) return blocked(`it needs ${id}, which waits for this job`);
   if (task === null && !isInQueue) {
@@ -243,6 +259,9 @@ function afterTask(task: Task, facts: Facts): Step {
   if (needs === "repair" && (hasBegun || mayRepair(facts, isInConflict(task)))) {
     return { do: "repair", inNewClone };
   }
+  const why = whyGivenUp(task);
+  if (why === "setAside") return { do: "repair", inNewClone: true };
+  if (why !== null) return giveUp("dismissed", CANCELLED);
   if (task.onBranch === false) return giveUp("undone", "its change was undone", show);
   return giveUp("failed", `it has not landed: ${task.reason ?? state}`, show);
 }
@@ -262,6 +281,7 @@ function nextStep(facts: Facts): Step {
   const { job, task, parents } = facts;
   if (isRetried(facts)) return { do: "resume" };
   if (facts.usedBy !== null) return giveUp("failed", usedId(facts), facts.show);
+  if (facts.isOutdated) return { do: "replace" };
   if (task !== null && job.task !== task.number) return { do: "adopt" };
   if (job.work === "running") return { do: "recover" };
   const step = job.news && answer(job.news, facts);

@@ -3,6 +3,7 @@ import * as z from "zod/mini";
 import { changesSchema } from "./events.ts";
 import { type State, STATE_WORDS } from "./state-words.ts";
 import { STAGES } from "./view.ts";
+import { ITEM_ACTIONS } from "./list.ts";
 import { type Mark, MARK_WORDS } from "./marks.ts";
 
 export const jobReport = z.object({
@@ -24,6 +25,10 @@ export const jobReport = z.object({
   isDone: z.boolean(),
   /** The id of the job that it waits for. */
   waitsFor: z.nullable(z.string()),
+  /** Its item is ticked, or is not on the list, so it does not count. */
+  isSetAside: z.boolean(),
+  /** Where its item begins in the run's list. */
+  line: z.nullable(z.int()),
   branch: z.nullable(z.string()),
   task: z.nullable(z.int()),
   /** It was reverted, and `queue failed retry` would run it again. */
@@ -70,5 +75,21 @@ export const runDocument = z.object({
   jobs: z.array(jobReport),
 });
 
+/** The `--json` document of `run --dry-run`. */
+export const previewDocument = z.object({
+  schema: z.literal("agentq.run-preview/1"),
+  branch: z.string(),
+  items: z.array(z.object({
+    id: z.string(),
+    title: z.string(),
+    line: z.nullable(z.int()),
+    action: z.enum([...ITEM_ACTIONS, "set-aside"]),
+    /** The state of a job that is held or skipped. */
+    state: z.nullable(jobReport.shape.state),
+    reason: z.nullable(z.string()),
+  })),
+});
+
+export type PreviewDocument = z.infer<typeof previewDocument>;
 export type JobReport = z.infer<typeof jobReport>;
 export type RunDocument = z.infer<typeof runDocument>;

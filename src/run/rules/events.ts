@@ -91,6 +91,9 @@ const ending = z.object({
     // These are dead letters.
     ...["strays", "blocked", "held", "no-change", "failed", "exhausted", "undone"] as const,
     "not-needed",
+    "changed",
+    // It keeps a job out that its list would add again.
+    "dismissed",
     // It returns with the retry of a job that it comes after.
     "follows",
   ]),
@@ -123,6 +126,8 @@ export const eventSchema = z.discriminatedUnion("type", [
   event("submitted", {}),
   /** The task is known to be this job's, even if a purge removes its stamp. */
   event("adopted", { task: z.int() }),
+  /** The job begins again, and its new task takes the key of this one. */
+  event("replaced", { task: z.int() }),
   /** The message has gone back to its queue. `isAnswer` is false if a fault has come before the next step. */
   event("released", {
     reason: maybeText,
@@ -132,6 +137,10 @@ export const eventSchema = z.discriminatedUnion("type", [
   }),
   /** A delivery has found the lease of an earlier one. */
   event("died", {}),
+  /** The digest of its item's text. `isChange` if the job has had another text. */
+  event("worded", { digest: text, isChange: z.boolean() }),
+  /** Its item is ticked or has left its list, or is back. */
+  event("listed", { isSetAside: z.boolean() }),
   event("measured", { changes: changesSchema }),
   event("closed", { ending }),
   event("retried", { retries: z.int(), ticket: maybeInt, hasNote: z.boolean() }),

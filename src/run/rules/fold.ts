@@ -42,6 +42,8 @@ export interface Job {
   readonly deaths: number;
   readonly tip: string | null;
   readonly task: number | null;
+  /** The task whose key it takes. */
+  readonly replaces: number | null;
   /** The agent has started while the key had no task. */
   readonly hasBegun: boolean;
   readonly retry: { readonly retries: number; readonly ticket: number | null } | null;
@@ -54,12 +56,21 @@ export interface Job {
   readonly endedAt: number | null;
   readonly isReported: boolean;
   readonly isAnswered: boolean;
+  /** The digest of its item's text. */
+  readonly wording: string | null;
+  /** The text has changed since the agent's last start. */
+  readonly isReworded: boolean;
+  readonly isSetAside: boolean;
 }
 
 export const NEW_JOB: Job = {
   files: "unknown",
   after: [],
   notNeeded: null,
+  wording: null,
+  replaces: null,
+  isReworded: false,
+  isSetAside: false,
   ...{ clone: null, work: "none", round: null, isNewRound: false, news: null, isSound: true },
   ...{ editsFrom: null, earlier: null, stop: null, pause: null, asked: [], isTitleRefused: false },
   ...{ message: null, digest: null, lastEnd: null, newFiles: [], runs: 0, repairs: 0, deaths: 0 },
@@ -103,6 +114,7 @@ function afterStart(job: Job, digest: string | null): Partial<Job> {
   return {
     ...{ ...REOPENED, work: "running", isNewRound: false, news: null, waitsFor: null, digest },
     changes: null,
+    isReworded: false,
     runs: job.runs + 1,
     hasBegun: job.hasBegun || job.round?.ticket === null,
     repairs: job.repairs + Number(kind === "finding"),
@@ -129,6 +141,14 @@ function afterEnd(job: Job, end: Extract<Event, { type: "ended" }>): Partial<Job
     news: work === "done" ? null : outcome,
     ...work === "open" ? { pause } : { pause: null, stop: null },
   };
+}
+
+/** Finished work is not submitted under a text that its agent has not seen. */
+function afterRewording({ work }: Job): Partial<Job> {
+  const change = { isReworded: true, after: [], notNeeded: null };
+  return work === "done"
+    ? { ...change, work: "open", news: null, pause: { kind: "interrupted" } }
+    : change;
 }
 
 function afterClosing(job: Job, ending: Ending, at: number): Partial<Job> {
@@ -185,6 +205,8 @@ function changeOf(job: Job, event: Event): Partial<Job> {
     }
     case "adopted":
       return { task: event.task };
+    case "replaced":
+      return { ...withClone(job, null), replaces: event.task, task: null, hasBegun: false };
     case "released": {
       const isPause = ["limit", "login", "interrupted"].includes(job.news?.kind ?? "");
       const isAnswered = event.isAnswer || isPause;
@@ -205,6 +227,10 @@ function changeOf(job: Job, event: Event): Partial<Job> {
         ...isUntouched && { work: "failed", isSound: false },
       };
     }
+    case "worded":
+      return { wording: event.digest, ...event.isChange && afterRewording(job) };
+    case "listed":
+      return { isSetAside: event.isSetAside };
     case "measured":
       return { changes: event.changes };
     case "closed":

@@ -4,6 +4,13 @@ import type { Ending } from "./events.ts";
 export const NO_CHANGE = "the agent changed nothing";
 export const NOT_NEEDED = "the agent says that no change is needed";
 export const BLOCKED = "the agent is blocked";
+export const CHANGED =
+  "its text has changed since its agent worked on it. A retry runs the new text";
+export const CANCELLED = "it was cancelled";
+export const UNDONE = "it has landed, but is no longer on the branch";
+
+/** It ends the text of each job that a list has added. Only the notes of retries follow it. */
+export const FROM_LIST = "\n\n# agentq: This job is from a list.";
 
 const COMES_AFTER = "this job comes after ";
 const RETURNS = "brings this job back";
@@ -21,6 +28,8 @@ export const parentIn = (reason: string): string | null =>
 
 export function kindOfLetter(reason: string): Ending["kind"] {
   if (reason === NO_CHANGE) return "no-change";
+  if (reason === CHANGED) return "changed";
+  if (reason === CANCELLED || reason === UNDONE) return "dismissed";
   if (reason.startsWith(NOT_NEEDED)) return "not-needed";
   if (reason.startsWith(BLOCKED)) return "blocked";
   return parentIn(reason) !== null && reason.endsWith(RETURNS) ? "follows" : "failed";

@@ -8,3 +8,5 @@ export interface ListSource {
   /** The ids of its ticked or closed items. */
   readonly closed: readonly string[];
 }
+
+export const MAX_JOBS = 10_000;

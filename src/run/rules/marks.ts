@@ -26,12 +26,13 @@ export function marksOf({ changes, deniedTools, endedProcesses }: Job): Mark[] {
 interface Shown {
   readonly state: string;
   readonly isDone: boolean;
+  readonly isSetAside: boolean;
   readonly marks: readonly unknown[];
 }
 
-function rankOf({ state, isDone, marks }: Shown): number {
+function rankOf({ state, isDone, isSetAside, marks }: Shown): number {
   const rank = ["needs-person", "failed", "no-change"].indexOf(state);
-  if (rank >= 0 && !isDone) return rank;
+  if (rank >= 0 && !isDone && !isSetAside) return rank;
   return state === "landed" && marks.length > 0 ? 3 : 4;
 }
 

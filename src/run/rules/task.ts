@@ -19,6 +19,22 @@ export interface Task {
   }[];
 }
 
+/** The reasons with which `run` cancels a task for good. */
+export const GIVEN_UP = {
+  cancelled: "its job was cancelled",
+  pruned: "its job was pruned",
+  reworded: "its job's text has changed",
+  setAside: "its job is ticked, or has left its list",
+} as const;
+
+/** Null unless `run` has cancelled the task. */
+export const whyGivenUp = ({ ended }: Task): keyof typeof GIVEN_UP | null =>
+  (Object.keys(GIVEN_UP) as (keyof typeof GIVEN_UP)[])
+    .find((why) => GIVEN_UP[why] === ended?.reason) ?? null;
+
+export const isOpen = (task: Task): boolean =>
+  isQueued(task) || task.needs !== null || task.claimedBy !== null;
+
 export const newestTicket = (task: Task | null): number | null =>
   task?.tickets.at(-1)?.ticket ?? null;
 

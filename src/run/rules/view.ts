@@ -1,7 +1,7 @@
 /** A job's state, as the summary, `run --status`, `status` and the report all show it. */
 import type { Ending } from "./events.ts";
 import type { Job } from "./fold.ts";
-import { kindOfLetter, parentIn } from "./letters.ts";
+import { kindOfLetter, parentIn, UNDONE } from "./letters.ts";
 import type { State } from "./state-words.ts";
 import { hasLanded, isQueued, type Task } from "./task.ts";
 
@@ -17,6 +17,8 @@ const SHOWN = {
   "held": ["needs-person", "dead-letter"],
   "no-change": ["no-change", "dead-letter"],
   "not-needed": ["no-change", "dead-letter"],
+  "changed": ["needs-person", "dead-letter"],
+  "dismissed": ["removed", "removed"],
   "follows": ["waiting", "dead-letter"],
   "failed": ["failed", "dead-letter"],
   "exhausted": ["failed", "dead-letter"],
@@ -24,7 +26,11 @@ const SHOWN = {
 } as const satisfies Record<Ending["kind"], readonly [State, string]>;
 
 export const isDeadLetter = ({ kind }: Ending): boolean =>
-  kind === "strays" || SHOWN[kind][1] === "dead-letter";
+  kind === "strays" || kind === "dismissed" || SHOWN[kind][1] === "dead-letter";
+
+/** A list has decided these with the job's landing in view. */
+export const isOfList = ({ kind, reason }: Ending): boolean =>
+  kind === "changed" || reason === UNDONE;
 
 export const isLanded = ({ kind }: Ending): boolean => SHOWN[kind][0] === "landed";
 
@@ -82,6 +88,7 @@ export function endingOf(
   task: Task | null | undefined,
   since: number,
 ): Ending {
+  if (place !== "gone" && isOfList(endingOfLetter(place, task))) return endingOfLetter(place, task);
   // Another machine may have worked on a later retry.
   const isOutdated = place !== "gone" && place.retries !== (job.retry?.retries ?? 0);
   const recorded = isOutdated ? null : job.ending;
@@ -107,6 +114,14 @@ function stageOf({ work, round, stop, task }: Job): View["stage"] {
   return work === "done" || work !== "open" && task !== null ? "landing" : "preparing";
 }
 
+export function viewOfEnding({ kind, ...rest }: Ending, since: number): View {
+  const isEarlier = kind === "landed" && (rest.landedAt ?? since) < since;
+  const [state, outcome] = SHOWN[isEarlier ? "landed-earlier" : kind];
+  const isDone = state === "landed" || kind === "not-needed";
+  const waitsFor = kind === "follows" ? parentIn(rest.reason!) : null;
+  return { ...rest, state, outcome, stage: null, isDone, waitsFor };
+}
+
 export function viewOf(job: Job, place: Place, task: Task | null | undefined, since = 0): View {
   const open = (state: State, stage: View["stage"]): View => ({
     ...{ state, stage, outcome: "unfinished", command: null },
@@ -125,12 +140,7 @@ export function viewOf(job: Job, place: Place, task: Task | null | undefined, si
       return open(stageOf(job) === "landing" ? "landing" : "working", stageOf(job));
     default: {
       if (place === "gone" && task && isQueued(task)) return open("landing", "elsewhere");
-      const { kind, ...rest } = endingOf(job, place, task, since);
-      const isEarlier = kind === "landed" && (rest.landedAt ?? since) < since;
-      const [state, outcome] = SHOWN[isEarlier ? "landed-earlier" : kind];
-      const isDone = state === "landed" || kind === "not-needed";
-      const waitsFor = kind === "follows" ? parentIn(rest.reason!) : null;
-      return { ...rest, state, outcome, stage: null, isDone, waitsFor };
+      return viewOfEnding(endingOf(job, place, task, since), since);
     }
   }
 }

@@ -21,9 +21,9 @@ function retryCommand({ queue, id, failed }: JobReport, where: string, note = ""
 export function commandOf(job: JobReport, where: string): string | null {
   const { command, outcome, queue, blocked } = job;
   if (command !== null) return command;
-  if (job.isDone || job.waitsFor !== null) return null;
+  if (job.isDone || job.isSetAside || job.waitsFor !== null) return null;
   if (outcome === "unfinished") return `agentq queue messages ${shellWord(queue)}${where}`;
-  return outcome === "dead-letter" ? retryCommand(job, where, blocked ? "ANSWER" : "") : null;
+  return job.failed !== null ? retryCommand(job, where, blocked ? "ANSWER" : "") : null;
 }
 
 export function actionsOf(job: JobReport, where: string): Action[] {

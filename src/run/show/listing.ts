@@ -4,8 +4,9 @@ import type { DeadLetter } from "../../queuefs/contract.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
 import { isFree } from "../clone/clones.ts";
 import { type Landing, taskOrNull } from "../base/landing.ts";
-import { isTaskOfTitle, stampOf } from "../base/ownership.ts";
+import { isTaskOfText, stampOf } from "../base/ownership.ts";
 import { isOwn } from "../rules/owner.ts";
+import type { Ending } from "../rules/events.ts";
 import type { Place } from "../rules/view.ts";
 import { type JobName, type JobRecord, keyOf, nameOf } from "../base/records.ts";
 import { lettersOf, type Listed, messagesOf, type Queues } from "../base/run.ts";
@@ -17,8 +18,11 @@ export interface Entry extends JobName {
   readonly data?: Uint8Array | null;
   readonly letter?: DeadLetter;
   readonly record?: JobRecord | undefined;
-  /** Its item, if it is on the run's list. Any task with that first line is then its own. */
+  /** Its item, if it is on the run's list. Any task with that text is then its own. */
   readonly listed?: Listed | undefined;
+  /** What the run's list knows better than the record and the task. */
+  readonly ending?: Ending | undefined;
+  readonly isSetAside?: boolean;
   /** The job's own task. Undefined if the origin was not read. */
   task?: TaskStatusDocument | null;
 }
@@ -93,10 +97,10 @@ export async function addTasks(
       (hasVanished(entry) && !entry.task ? await taskOrNull(landing, id) : null);
     if (task?.key !== id) continue;
     // Without a record or a token, only the worker that has acknowledged the job could tell.
-    const job = record?.job ?? { task: null, hasBegun: task.updatedAt >= since };
+    const job = record?.job ?? { task: null, replaces: null, hasBegun: task.updatedAt >= since };
     const stamp = token === undefined ? "none" : await stampOf(landing, task, { token, job });
     const belongs = isOwn(stamp, job) ||
-      listed !== undefined && await isTaskOfTitle(landing, task, listed);
+      listed !== undefined && await isTaskOfText(landing, task, listed);
     entry.task = belongs ? task : null;
   }
 }

@@ -77,12 +77,12 @@ function shownJobsOf(
   const where = (backend ? ` --backend ${shellWord(backend)}` : "") + stateOption(context);
   return reportsOf(entries).map((report, index) => {
     const entry = entries[index]!;
-    const { id, queue, isDone, waitsFor } = report;
+    const { id, queue, state, isDone, isSetAside, waitsFor } = report;
+    const isSettled = isDone || isSetAside || state === "removed" || waitsFor !== null;
     return {
       ...report,
-      hasFailed: entry.record !== undefined && typeof entry.place === "object" && !isDone &&
-        waitsFor === null,
-      isHeldUp: isHeldUp(entry),
+      hasFailed: entry.record !== undefined && typeof entry.place === "object" && !isSettled,
+      isHeldUp: isHeldUp(entry) && !isSetAside,
       isRecent: isRecent(entry),
       readDiff: () => entry.record ? readText(logPathOf(entry.record, "diff")) : null,
       where,

@@ -4,7 +4,7 @@ import { spell } from "../../advice/spell.ts";
 import { lastWordsIn, logPathOf } from "../base/logs.ts";
 import { titleOfText } from "../base/job-text.ts";
 import { NEW_JOB } from "../rules/fold.ts";
-import { viewOf } from "../rules/view.ts";
+import { viewOf, viewOfEnding } from "../rules/view.ts";
 import type { Entry } from "./listing.ts";
 import { marksOf } from "../rules/marks.ts";
 import type { JobReport, RunDocument } from "../rules/document.ts";
@@ -12,7 +12,7 @@ import type { JobReport, RunDocument } from "../rules/document.ts";
 function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: number): JobReport {
   const { id, queue, place, record, letter, task } = entry;
   const job = record?.job ?? NEW_JOB;
-  const view = viewOf(job, place, task, since);
+  const view = entry.ending ? viewOfEnding(entry.ending, since) : viewOf(job, place, task, since);
   const { state, outcome, stage, reason, landedAt = null, words = null } = view;
   const number = task?.number ?? job.task;
   const branch = record?.target?.branch ?? task?.branch ?? null;
@@ -24,8 +24,10 @@ function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: numbe
   return {
     ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
     isDone: view.isDone,
+    isSetAside: !view.isDone && (entry.isSetAside ?? job.isSetAside),
+    line: entry.listed?.line ?? null,
     waitsFor: view.waitsFor,
-    title: record?.title ?? entry.listed?.title ??
+    title: entry.listed?.title ?? record?.title ??
       (entry.data ? titleOfText(id, entry.data, newest) : task?.title ?? null),
     command: view.command ??
       (isOfTask ? spell("show", { key: id, branch: branch ?? undefined }) : null),
@@ -56,6 +58,6 @@ export function reportsOf(entries: readonly Entry[], since = 0): JobReport[] {
 
 export const documentOf = (jobs: JobReport[]): RunDocument => ({
   schema: "agentq.run/1",
-  ok: jobs.every(({ isDone }) => isDone),
+  ok: jobs.every(({ isDone, isSetAside }) => isDone || isSetAside),
   jobs,
 });

@@ -16,5 +16,5 @@ export interface ShownJob extends JobReport {
   readDiff(): string | null;
 }
 
-export const needsPerson = ({ hasFailed, state }: ShownJob): boolean =>
-  hasFailed || state === "needs-person";
+export const needsPerson = ({ hasFailed, state, isSetAside }: ShownJob): boolean =>
+  hasFailed || state === "needs-person" && !isSetAside;

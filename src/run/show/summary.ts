@@ -4,7 +4,11 @@ import { quietly } from "../../platform/quietly.ts";
 import { hasLanded } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
 import { amend, keyOf, labelOf } from "../base/records.ts";
-import { recordsOf, type Run } from "../base/run.ts";
+import { type Listed, recordsOf, type Run } from "../base/run.ts";
+import { jobsIn } from "../base/ownership.ts";
+import { matches, partsOf } from "../base/wording.ts";
+import { endingOfItem } from "../list/enqueue.ts";
+import { CHANGED } from "../rules/letters.ts";
 import { addTasks, type Entry, hasEnded, hasVanished, listJobs } from "./listing.ts";
 import { documentOf, reportsOf } from "./report.ts";
 import type { RunDocument } from "../rules/document.ts";
@@ -23,23 +27,59 @@ function belongsTo({ seen, beganAt, options }: Run, entry: Entry): boolean {
     !isReported && !isLanded(ending) && ending.kind !== "not-needed";
 }
 
-/** The jobs of the run in its order, with one entry at least for each job of its list. */
+/** An item that this run has skipped. A letter or a landed task speaks for itself, with its record. */
+function entryOfSkipped({ queues: [queue] }: Run, item: Listed, all: readonly Entry[]): Entry {
+  const { id, task, verdict: { kind } } = item;
+  const known = all.findLast(({ letter, record }) =>
+    letter || task && record?.job.task === task.number
+  );
+  const isShown = kind === "landed-earlier"
+    ? task !== undefined && hasLanded(task)
+    : kind === "approval" || known?.letter !== undefined && kind !== "held";
+  const ending = isShown ? undefined : endingOfItem(item) ?? undefined;
+  const isOwn = kind === "landed-earlier" || known?.letter === undefined;
+  return {
+    ...known ?? { queue: queue!, id, name: "", place: "gone" },
+    task: isOwn ? task : undefined,
+    ending,
+  };
+}
+
+/** The jobs of the run in its order, with one entry for each item of its list. */
 function entriesOf(run: Run, all: readonly Entry[]): Entry[] {
-  const { seen, listed, queues: [queue] } = run;
+  const { seen, listed, options } = run;
   const keys = new Set(all.map(keyOf));
   const unknown = [...seen.values()].filter((job) => !keys.has(keyOf(job)));
-  const entries = [...all, ...unknown.map((job): Entry => ({ ...job, place: "gone" }))]
+  const own = [...unknown.map((job): Entry => ({ ...job, place: "gone" })), ...all]
     .filter((entry) => belongsTo(run, entry));
-  const ids = new Set(entries.map(({ id }) => id));
-  const byId = groupBy(all, ({ id }) => id);
-  for (const [id, { task }] of [...listed].filter(([id]) => !ids.has(id))) {
-    const known = byId.get(id)
-      ?.findLast(({ letter, record }) => letter || task && record?.job.task === task.number);
-    entries.push({ ...known ?? { queue: queue!, id, name: "", place: "gone" }, task });
-  }
+  const [ownById, allById] = [groupBy(own, ({ id }) => id), groupBy(all, ({ id }) => id)];
+  const items = [...listed.values()].map((item): Entry => {
+    const others = allById.get(item.id) ?? [];
+    const found = ownById.get(item.id)?.at(-1);
+    const isNews = found && (item.verdict.do !== "skip" || seen.has(labelOf(found)));
+    return { ...isNews ? found : entryOfSkipped(run, item, others), listed: item };
+  });
+  const rest = own.filter(({ id }) => !listed.has(id)).map((entry) => {
+    const isOfAList = entry.data
+      ? partsOf({ data: entry.data }).item !== null
+      : entry.record?.list !== undefined;
+    return options.list && isOfAList ? { ...entry, isSetAside: true } : entry;
+  });
   const order = new Map([...seen.keys()].map((label, index) => [label, index]));
-  return entries.map((entry) => ({ ...entry, listed: listed.get(entry.id) }))
+  return [...items, ...rest]
     .sort((a, b) => (order.get(labelOf(a)) ?? -1) - (order.get(labelOf(b)) ?? -1));
+}
+
+/** Another run may have landed an item with an earlier text. */
+function asWritten(entry: Entry): Entry {
+  const { listed, record, task, place } = entry;
+  const digests = jobsIn(task?.message ?? "").flatMap((job) => job.digests);
+  const wording = record?.job.wording;
+  if (listed?.verdict.do !== "continue" || place !== "gone") return entry;
+  const isSame = wording
+    ? wording === listed.wording
+    : digests.length < 2 || matches(digests, listed);
+  return isSame ? entry : { ...entry, ending: { kind: "changed", reason: CHANGED, command: null } };
 }
 
 export async function summarize(run: Run): Promise<RunDocument> {
@@ -47,8 +87,8 @@ export async function summarize(run: Run): Promise<RunDocument> {
   const all = await listJobs(run, recordsOf(run));
   const entries = entriesOf(run, all);
   // A person may have approved a task since, or another host may have retried a job.
-  const unsure = entries.filter(({ place, record, task }) =>
-    place === "gone" && !(record?.job.ending && isLanded(record.job.ending)) &&
+  const unsure = entries.filter(({ place, record, task, ending }) =>
+    place === "gone" && !ending && !(record?.job.ending && isLanded(record.job.ending)) &&
     !(task && hasLanded(task))
   );
   const since = unsure.reduce(
@@ -58,7 +98,7 @@ export async function summarize(run: Run): Promise<RunDocument> {
   await addTasks(run.landing, unsure, since).catch((error) => {
     if (unsure.some(hasVanished)) throw error;
   });
-  const document = documentOf(reportsOf(entries, beganAt));
+  const document = documentOf(reportsOf(entries.map(asWritten), beganAt));
   await options.onResult?.(document);
 
   const named = new Set(entries.map(keyOf));

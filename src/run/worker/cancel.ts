@@ -1,19 +1,26 @@
-/** What `queue cancel` does for a job of `run`, once it has removed the message. */
+/** What `queue cancel` and `queue failed prune` do for a job of `run`, besides removing its message. */
 import process from "node:process";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { systemClock } from "../../platform/clock.ts";
-import type { QueueBackend, UnackedMessage } from "../../queuefs/contract.ts";
+import type { DeadLetter, QueueBackend, UnackedMessage } from "../../queuefs/contract.ts";
 import { endProcesses, MARK } from "../clone/processes.ts";
 import { isFree } from "../clone/clones.ts";
-import { withLanding } from "../base/landing.ts";
-import { withdraw } from "../job/withdrawal.ts";
+import { type Landing, withLanding } from "../base/landing.ts";
+import { withdraw } from "../clone/withdrawal.ts";
 import { NEW_JOB } from "../rules/fold.ts";
 import { hasLanded } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
-import { type JobRecord, nameOf, recordsOfQueues, reread, type Target } from "../base/records.ts";
+import {
+  type JobRecord,
+  keyOf,
+  nameOf,
+  recordsOfQueues,
+  reread,
+  type Target,
+} from "../base/records.ts";
 
 const POLL_MS = 50;
 const RETRY_MS = 2000;
@@ -62,6 +69,27 @@ async function withdrawTask(settings: Settings, job: Known): Promise<TaskStatusD
       await systemClock.sleep(RETRY_MS, settings.signal);
     }
   }
+}
+
+/** Gives up the failed tasks of dead letters that are pruned. Returns a warning for each that stays open. */
+export async function giveUpTasks(
+  backend: QueueBackend,
+  queue: string,
+  letters: readonly DeadLetter[],
+  settings: Settings,
+): Promise<string[]> {
+  const names = new Set(letters.map((letter) => keyOf(nameOf(letter))));
+  const records = recordsOfQueues(settings.state, backend, [queue])
+    .filter((record) => names.has(keyOf(record)) && record.job.task !== null);
+  const warnings: string[] = [];
+  for (const record of records) {
+    const giveUp = (landing: Landing) => withdraw(landing, settings.state, record, "pruned");
+    await withLanding(settings, record.target ?? {}, giveUp).catch((error) => {
+      if (!isAgentqError(error)) throw error;
+      warnings.push(`the task of ${record.id} stays open: ${error.message}`);
+    });
+  }
+  return warnings;
 }
 
 const tooLate = ({ queue, id }: CancelledJob, branch: string | undefined): AgentqError =>

@@ -10,7 +10,7 @@ import { endOfCrash } from "../clone/edits.ts";
 import { hasBeenAt } from "../clone/stray-work.ts";
 import { forgetSubmissions } from "../clone/workplace.ts";
 import { ownTask } from "../base/ownership.ts";
-import { withdraw } from "../job/withdrawal.ts";
+import { withdraw } from "../clone/withdrawal.ts";
 import type { NewEvent } from "../rules/events.ts";
 import { landsByItself, type Task } from "../rules/task.ts";
 import { endingOf, type Letter } from "../rules/view.ts";

@@ -26,12 +26,13 @@ scenario("conflicts use no repair, and run prints no hints about them", async ()
   assert.doesNotMatch(stderr, /agentq (reopen|submit|sync|wait)/);
 });
 
-scenario("the follower of a job without a change lands", async () => {
+scenario("the follower of a job without a change is held", async () => {
   const world = await night("test $id = idle || touch $id");
   await world.enqueue("next", "Do next\nAfter: idle");
   await world.enqueue("idle");
   const { idle, next } = await world.run(1);
-  assert.deepEqual([idle.state, idle.outcome, next.state], ["no-change", "dead-letter", "landed"]);
+  assert.deepEqual([idle.state, idle.outcome, next.state], ["no-change", "dead-letter", "waiting"]);
+  assert.deepEqual([next.waitsFor, world.runs()], ["idle", ["idle job"]]);
 });
 
 scenario("a rejected title goes back once, and uses no repair", async () => {

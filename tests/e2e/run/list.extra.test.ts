@@ -1,5 +1,6 @@
 /** `run --from`: a night from a list, which can be repeated on any machine. */
 import assert from "node:assert/strict";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { makeAgent, run, runJson } from "../harness/agent.ts";
@@ -56,18 +57,68 @@ scenario("a job that has not landed is skipped, and the run exits 1 each time", 
   assert.deepEqual([again.status, elsewhere.status, world.runs().length], [1, 1, 3]);
 });
 
-scenario("an id that belongs to another job is an error, and nothing is enqueued", async () => {
+scenario(
+  "an item that has changed since it landed needs a person, and stops no other",
+  async () => {
+    const world = await night('echo "$text" >> $id; echo "$prompt" > $MARKS/prompt');
+    await runList(world, issues({ 1: "Fix the export" }));
+    const list = issues({ 0: "New", 1: "Fix the import" });
+    const { status, json } = await runList(world, list, world.ada, "--json");
+    const changed = json.jobs.find(({ id }) => id === "issue-1");
+    assert.deepEqual([status, changed.state, world.show("issue-0")], [1, "needs-person", "New"]);
+    assert.equal((await world.follow(changed.command)).status, 0);
+    for (const _night of [1, 2]) assert.equal((await runList(world, list)).status, 0);
+    assert.equal(world.show("issue-1"), "Fix the export\nFix the import");
+    assert.match(readFileSync(join(world.marks, "prompt"), "utf8"), /landed with an earlier text/);
+  },
+);
+
+scenario("a closed issue is no problem, and returns with its task", async () => {
+  const world = await night("touch $id; if once $id; then touch broken; else rm -f broken; fi");
+  const list = join(tempDir(), "list");
+  const evening = (text, who = world.ada) => {
+    writeFileSync(list, text);
+    return run(who, ["run", "todo", "--from", list, "--repairs", "0", "--", world.program]);
+  };
+  const problems = async () => (await runJson(world.ada, ["status"])).problems.length;
+  assert.deepEqual([(await evening(issues({ 1: "Fail" }))).status, await problems() > 0], [
+    1,
+    true,
+  ]);
+  assert.deepEqual([(await evening("[]")).status, await problems()], [0, 0]);
+  assert.deepEqual([(await evening(issues({ 1: "Fail" }))).status, await problems()], [1, 1]);
+  await runJson(world.ada, ["queue", "failed", "retry", "todo", "issue-1"]);
+  assert.equal((await evening(issues({ 1: "Fail" }))).status, 0);
+  assert.deepEqual(world.runs(), ["issue-1 job", "issue-1 repair"]);
+});
+
+scenario("a cancelled job stays out of every night until it is retried by name", async () => {
   const world = await night("touch $id");
-  await runList(world, issues({ 1: "Fix the export" }));
-  await runJson(world.ada, ["queue", "enqueue", "todo", "Waiting work", "--id", "issue-2"]);
-  for (const [number, other] of [[1, "Fix the export"], [2, "Waiting work"]]) {
-    const { status, stderr } = await runList(
-      world,
-      issues({ 0: "New", [number]: "Something else" }),
-    );
-    assert.match(stderr, new RegExp(`"Something else".*issue-${number}.*"${other}"`));
-    assert.equal(status, 2);
+  const list = issues({ 1: "Wanted", 2: "Unwanted" });
+  await runList(world, list, world.ada, "--max-runs", "1");
+  for (const words of ["cancel todo issue-2", "failed retry todo --all", "failed prune todo"]) {
+    await runJson(world.ada, ["queue", ...words.split(" ")]);
   }
+  const { status, json } = await runList(world, list, world.ada, "--json");
+  assert.deepEqual([status, json.jobs.map(({ state }) => state)], [1, ["landed", "removed"]]);
+  assert.deepEqual((await runJson(world.ada, ["status"])).problems, []);
+  await world.follow(json.jobs[1].command);
+  assert.equal((await runList(world, list)).status, 0);
+});
+
+scenario("a preview says what each item would do, and changes nothing", async () => {
+  const world = await night("touch $id");
+  assert.equal((await runList(world, "One", world.ada, "--dry-run")).status, 0);
+  assert.equal((await run(world.ada, ["queue", "ls"])).stdout, "night\n");
+  await runList(world, "- [ ] One\n- [ ] Two\n- [ ] Three\n", world.ada, "--max-runs", "2");
+  const list = "- [ ] One\n- [ ] Two\n  More\n- [x] Three\n- [ ] Four\n";
+  const { json } = await runList(world, list, world.ada, "--dry-run", "--json");
+  assert.deepEqual(json.items.map(({ line, title, action }) => `${line} ${title} ${action}`), [
+    "1 One skip",
+    "2 Two hold",
+    "5 Four add",
+    "null Three set-aside",
+  ]);
   assert.equal((await runJson(world.ada, ["queue", "size", "todo"])).size, 1);
 });
 

@@ -1,9 +1,11 @@
 /** Recognizes a call that is made for a job of `run`, by `run` itself or by the job's agent. */
+import fs from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import type { ConfigEntry } from "../../../git/config/config-file.ts";
-import { realPathOrNull } from "../../../git/files.ts";
+import { readText, realPathOrNull } from "../../../git/files.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
+import { writingTo } from "../../../platform/fs/durable.ts";
 
 /** `run` opens a job's clone with this in memory. It is not stored, so a person's call in that clone lacks it. */
 export const CALL_OF_RUN: ConfigEntry = { key: "agentq.callOfRun", value: "true" };
@@ -14,3 +16,14 @@ export function isJobsCall({ config, commonDir }: Repository): boolean {
   const clone = process.env.AGENTQ_JOB_CLONE;
   return !!clone && realPathOrNull(join(clone, ".git")) === realPathOrNull(commonDir);
 }
+
+const REPLACED_FILE = "agentq-replaces";
+
+/** Lets a new task of this clone take the key of the task `number`, which has landed or was cancelled. */
+export function markReplacement(clone: string, number: number): void {
+  const path = join(clone, ".git", REPLACED_FILE);
+  writingTo(path, () => fs.writeFileSync(path, String(number)));
+}
+
+export const replacesTask = ({ commonDir }: Repository, number: number): boolean =>
+  readText(join(commonDir, REPLACED_FILE)) === String(number);

@@ -1,0 +1,123 @@
+/** Decides what becomes of each item of a list. No item has a say about another. */
+import type { Ending } from "./events.ts";
+import { CANCELLED, CHANGED, UNDONE } from "./letters.ts";
+import { hasLanded, isOpen, isQueued, type Task, whyGivenUp } from "./task.ts";
+
+/** `isSame` says whether something was made for the item as it is written now. */
+export interface ItemFacts {
+  readonly message: {
+    readonly isRunning: boolean;
+    /** Its owner has enqueued it in the item's place. */
+    readonly isByHand: boolean;
+    readonly isRetried: boolean;
+    /** This machine has a record of a start. */
+    readonly hasStarted: boolean;
+    /** Its clone has work that would land. */
+    readonly hasWork: boolean;
+    readonly isSame: boolean;
+  } | null;
+  /** The newest dead letter with its id. */
+  readonly letter: {
+    readonly kind: Ending["kind"];
+    readonly reason: string;
+    readonly isSame: boolean;
+    /** It follows a job that is done now, or has left the list. */
+    readonly isReleased: boolean;
+  } | null;
+  /** Its `onBranch` comes from the branch's history. */
+  readonly task: Task & { readonly isSame: boolean } | null;
+  /** What the branch's history has under its id. */
+  readonly landing: { readonly isUndone: boolean; readonly isSame: boolean } | null;
+  /** This machine has what `queue failed retry` needs to send a reverted job back. */
+  readonly canBeSentBack: boolean;
+}
+
+export const ITEM_ACTIONS = [
+  /** Enqueue it. */
+  "add",
+  /** Enqueue it, so that it takes its open task over. */
+  "adopt",
+  /** Enqueue it in place of its waiting message. */
+  "update",
+  /** Its message stays, and its agent gets the list's text. */
+  "continue",
+  /** Return its dead letter to the queue. */
+  "retry",
+  /** Make it a dead letter, which a person can retry. No agent starts. */
+  "hold",
+  "skip",
+] as const;
+
+export interface Verdict {
+  readonly do: (typeof ITEM_ACTIONS)[number];
+  /** How a job that is held or skipped stands. */
+  readonly kind?: Ending["kind"];
+  readonly reason?: string;
+}
+
+const CHANGE: Verdict = { do: "hold", kind: "changed", reason: CHANGED };
+
+/** Its task or its commits decide. Null if it has neither. */
+function byItsWork({ task, landing, message, canBeSentBack }: ItemFacts): Verdict | null {
+  const why = task && whyGivenUp(task);
+  if (task !== null && (isOpen(task) || why === "setAside")) {
+    if (!task.isSame) return CHANGE;
+    if (message !== null) return { do: "continue" };
+    return task.needs === "approval" ? { do: "skip", kind: "approval" } : { do: "adopt" };
+  }
+  if (why === "reworded") return { do: message === null ? "add" : "continue" };
+  if (why !== null) return { do: "hold", kind: "dismissed", reason: CANCELLED };
+  if (task !== null && task.landed === null && !hasLanded(task)) {
+    return { do: "skip", kind: "removed", reason: `its task is ${task.state}` };
+  }
+  if (task === null && landing === null) return null;
+  if (isOnBranch({ task, landing })) return CHANGE;
+  return canBeSentBack && message === null
+    ? { do: "skip", kind: "removed", reason: UNDONE }
+    : { do: "hold", kind: "dismissed", reason: UNDONE };
+}
+
+/** A squash by the host may have lost the trailers, and then only the task knows. */
+function isOnBranch({ task, landing }: Pick<ItemFacts, "task" | "landing">): boolean {
+  if (task?.state === "reverted") return false;
+  return landing === null ? task !== null && hasLanded(task) : !landing.isUndone;
+}
+
+export const isLandedAsWritten = (facts: Pick<ItemFacts, "task" | "landing">): boolean =>
+  isOnBranch(facts) && (facts.landing ?? facts.task)!.isSame;
+
+export function verdictOf(facts: ItemFacts): Verdict {
+  const { message, letter, task } = facts;
+  if (message?.isRunning || message?.isByHand) return { do: "continue" };
+  if (isLandedAsWritten(facts)) {
+    // Its worker has still to look for work that the task lacks.
+    const isUnfinished = message !== null && task !== null && hasLanded(task) && task.isSame;
+    return isUnfinished ? { do: "continue" } : { do: "skip", kind: "landed-earlier" };
+  }
+  if (message?.isRetried) return { do: "continue" };
+  if (letter?.kind === "not-needed" && !letter.isSame) return CHANGE;
+  if (letter !== null && message === null) {
+    return letter.isReleased
+      ? { do: "retry" }
+      : { do: "skip", kind: letter.kind, reason: letter.reason };
+  }
+  const verdict = byItsWork(facts);
+  if (verdict !== null) return verdict;
+  if (message === null) return { do: "add" };
+  if (message.isSame) return { do: "continue" };
+  if (message.hasWork) return CHANGE;
+  return { do: message.hasStarted ? "continue" : "update" };
+}
+
+/**
+ * Whether a job that is set aside gives up its task. Somebody else may have taken the task over.
+ * @param place is `unknown` if this machine has no trace of the job
+ */
+export function givesUpTask(
+  task: Task,
+  place: "pending" | "running" | "ended" | "unknown",
+): boolean {
+  if (place === "running" || task.claimedBy !== null) return false;
+  if (!isQueued(task)) return task.needs !== null;
+  return place === "pending" || place === "unknown" && task.tickets.length === 1;
+}
