@@ -226,7 +226,7 @@ projectStory(
   async ({ ada, next }) => {
     ada.install("claude", claude('case $AGENTQ_KEY in *1) touch "$AGENTQ_KEY" ;; esac'));
     const exports = {
-      gh: [11, 12].map((number) => ({ number, title: `Issue ${number}`, body: "" })),
+      gh: [12, 11].map((number) => ({ number, title: `Issue ${number}`, body: "" })),
       glab: [21, 22].map((iid) => ({
         id: 900 + iid,
         iid,
@@ -236,13 +236,11 @@ projectStory(
     };
     for (const [program, issues] of Object.entries(exports)) {
       const list = `echo '${JSON.stringify(issues)}'`;
-      ada.install(program, `if [ $2 = list ]; then ${list}; else echo "${program} $*"; fi`);
+      ada.install(program, `if [ $2 != close ]; then ${list}; else echo "${program} $*"; fi`);
       const script = next();
-      for (const _evening of [1, 2]) {
-        assert.deepEqual((await ada(script)).match(/^\w+ issue close.*/gm), [
-          program === "gh" ? "gh issue close 11" : "glab issue close 21",
-        ]);
-      }
+      const closed = async () => (await ada(script)).match(/^\w+ issue close.*/gm);
+      assert.deepEqual(await closed(), [`${program} issue close ${program === "gh" ? 11 : 21}`]);
+      assert.equal(await closed(), null, "a reopened issue is not closed without work");
     }
   },
 );
@@ -258,7 +256,7 @@ projectStory(
   async ({ ada, origin, next, restOf }) => {
     ada.install("claude", claude('echo done > "$AGENTQ_KEY.txt"'));
     const night = next();
-    const run = night.replace("--from TODO.md", "--until-empty");
+    const run = night.trim().split("\n").at(-1).replace("--from TODO.md", "--until-empty");
     await ada(`echo '- [ ] Add login' > TODO.md\n${night}`);
     await ada(`${next()}\n${run}`);
     assert.equal(
