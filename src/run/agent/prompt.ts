@@ -18,6 +18,8 @@ const RULES: readonly string[] = [
 const IF_NOT_NEEDED =
   `If the job is done already, change nothing, and write why into the file ${NOT_NEEDED_FILE} here.`;
 
+const NEWER_FILES = "This directory has since got the branch's newest changes.";
+
 const OLDER_FILES =
   "This directory may lack the branch's newest changes, because your own are in their way. They are merged after you exit.";
 
@@ -25,7 +27,7 @@ const OLDER_FILES =
 const UNINFORMATIVE: readonly string[] = [REASONS.merge, REASONS.cancelled, REASONS.approval];
 
 const EARLIER_EDITS =
-  `An earlier attempt ended early. Its edits are not applied, but you can reuse them from the file ${PATCH_FILE} here, which does not land.`;
+  `An earlier attempt ended early. Its edits are not applied, but you can reuse them from the file ${PATCH_FILE} here, which does not land. It lacks binary and very large files.`;
 
 const ADVICE: Partial<Record<Stop["kind"], string>> = {
   strays:
@@ -69,6 +71,7 @@ export function promptOf(
     ...pause ? afterPause(pause).split("\n") : [],
     ...pause && isReworded ? ["The job's text has changed since then."] : [],
     ...files === "older" ? [OLDER_FILES] : [],
+    ...files === "updated" ? [NEWER_FILES] : [],
     ...hasPatch ? [EARLIER_EDITS] : [],
     ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
     ...outline,

@@ -14,7 +14,7 @@ const ENQUEUE_LAG_MS = 2000;
 
 /** Another job is known if it is queued, is a dead letter or has a task. */
 export async function readDependencies(
-  run: Queues,
+  run: Run,
   landing: Landing,
   { id, text, isNew }: { readonly id: string; readonly text: string; readonly isNew: boolean },
   signal?: AbortSignal,
@@ -24,7 +24,9 @@ export async function readDependencies(
     return dependenciesOf(text, async (word) => {
       ids ??= new Set([...await messagesOf(run), ...await lettersOf(run)].map((one) => one.id));
       if (word === id) return false;
-      return ids.has(word) || await taskOrNull(landing, word.slice(0, MAX_ID)) !== null;
+      return ids.has(word) || run.listed.has(word) ||
+        run.options.list?.source?.closed.includes(word) ||
+        await taskOrNull(landing, word.slice(0, MAX_ID)) !== null;
     });
   }
 
@@ -62,16 +64,17 @@ export async function readParents(
   // A job submits or fails before it leaves the queue, so in this order it is seen.
   const queued = new Set((await messagesOf(run)).map(({ id }) => id));
   const letters = ids.every((id) => queued.has(id)) ? [] : await lettersOf(run);
+  const closed = run.options.list?.source?.closed ?? [];
   const parents: Parent[] = [];
   for (const id of ids.map((one) => one.slice(0, MAX_ID))) {
     const letter = letters.findLast((one) => one.id === id)?.reason ?? null;
-    const hasLandedEarlier = run.listed.get(id)?.verdict.kind === "landed-earlier";
-    const task = hasLandedEarlier ? null : await taskOrNull(landing, id);
+    const isDone = run.listed.get(id)?.verdict.kind === "landed-earlier" || closed.includes(id);
+    const task = isDone ? null : await taskOrNull(landing, id);
     parents.push({
       id,
       isInQueue: queued.has(id),
       isCircular: isCircular(id),
-      hasLandedEarlier,
+      isDone,
       letter,
       task,
     });

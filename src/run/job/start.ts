@@ -6,7 +6,7 @@ import type { TaskStatusDocument } from "../../landing/client/commands/presentat
 import { checksOf, startAgent } from "../agent/agent.ts";
 import { provideDependencies } from "../agent/dependencies.ts";
 import { promptOf } from "../agent/prompt.ts";
-import { PATCH_FILE } from "../clone/clones.ts";
+import { PATCH_FILE, PLAN_FILE } from "../clone/clones.ts";
 import { endOfCrash, endOfStart, removeGitLocks, workIn } from "../clone/edits.ts";
 import { outlineFor } from "../list/outline.ts";
 import { attemptOf, type Facts } from "../rules/decide.ts";
@@ -64,6 +64,8 @@ export async function start(
     });
     run.starts.spend(report.costUsd ?? (report.outcome.kind === "failed" ? null : 0));
     removeGitLocks(clone);
+    // A hook could read it, and a change of .gitignore could publish it.
+    fs.rmSync(join(clone, PLAN_FILE), { force: true, recursive: true });
     const isDone = report.outcome.kind === "done";
     if (hasPatch && isDone) fs.rmSync(patch, { force: true, recursive: true });
     await place.note(endOfStart(record.job, report, before));

@@ -17,8 +17,8 @@ import { hasLanded, isInConflict, isQueued, newestTicket, type Task, whyGivenUp 
 export interface Parent {
   readonly id: string;
   readonly isInQueue: boolean;
-  /** It was on the branch when the run began, perhaps through another branch. */
-  readonly hasLandedEarlier: boolean;
+  /** The run's list has it ticked or closed, or has found it on the branch. */
+  readonly isDone: boolean;
   /** It waits for the job that names it, directly or through others. */
   readonly isCircular: boolean;
   /** The reason of its dead letter. */
@@ -224,7 +224,7 @@ function obstacleOf(parent: Parent, facts: Facts): Step | null {
   const { id, isInQueue, isCircular, letter, task } = parent;
   const fail = (why: string): Step => giveUp("failed", comesAfter(id) + why);
   if (id === facts.id) return fail("which is the job itself");
-  if (parent.hasLandedEarlier || task !== null && hasLanded(task)) return null;
+  if (parent.isDone || task !== null && hasLanded(task)) return null;
   if (task === null && !isInQueue && kindOfLetter(letter ?? "") === "not-needed") return null;
   if (isCircular) return blocked(`it needs ${id}, which waits for this job`);
   if (task === null && !isInQueue) {

@@ -9,7 +9,7 @@ export interface Job {
   /** No agent has started in this round yet. */
   readonly isNewRound: boolean;
   /** Whether the clone has the branch's newest files. It is `unknown` once the job has left its worker. */
-  readonly files: "newest" | "older" | "unknown";
+  readonly files: "newest" | "updated" | "older" | "unknown";
   /** The outcome or stop that no step has answered yet. */
   readonly news: Outcome | Stop | null;
   /** No start has failed in the clone. */
@@ -178,7 +178,7 @@ function changeOf(job: Job, event: Event): Partial<Job> {
       if (to === null) return { files: "older" };
       const editsFrom = job.editsFrom === null ? null : to.tree;
       return {
-        files: "newest",
+        files: to.tip === job.tip ? "newest" : "updated",
         tip: to.tip,
         round: job.round && { ...job.round, ...to },
         editsFrom,

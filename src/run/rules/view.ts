@@ -38,6 +38,8 @@ export interface Letter {
   readonly reason: string;
   readonly retries: number;
   readonly failedAt: number | null;
+  /** It follows a job that no retry will bring back. */
+  readonly isOrphan?: boolean;
 }
 
 /** Where the job's message is. A message in processing is `here`, `elsewhere`, or `abandoned` by a dead worker. */
@@ -140,7 +142,9 @@ export function viewOf(job: Job, place: Place, task: Task | null | undefined, si
       return open(stageOf(job) === "landing" ? "landing" : "working", stageOf(job));
     default: {
       if (place === "gone" && task && isQueued(task)) return open("landing", "elsewhere");
-      return viewOfEnding(endingOf(job, place, task, since), since);
+      const found = endingOf(job, place, task, since);
+      const isOrphan = found.kind === "follows" && place !== "gone" && place.isOrphan;
+      return viewOfEnding(isOrphan ? { ...found, kind: "failed" } : found, since);
     }
   }
 }

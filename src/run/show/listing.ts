@@ -7,6 +7,7 @@ import { type Landing, taskOrNull } from "../base/landing.ts";
 import { isTaskOfText, stampOf } from "../base/ownership.ts";
 import { isOwn } from "../rules/owner.ts";
 import type { Ending } from "../rules/events.ts";
+import { parentIn } from "../rules/letters.ts";
 import type { Place } from "../rules/view.ts";
 import { type JobName, type JobRecord, keyOf, nameOf } from "../base/records.ts";
 import { lettersOf, type Listed, messagesOf, type Queues } from "../base/run.ts";
@@ -59,13 +60,22 @@ export async function listJobs(queues: Queues, records: readonly JobRecord[]): P
       place: message.state === "pending" ? "pending" : placeInProcessing(job.record),
     };
   });
+  const aside = new Set(records.filter(({ job }) => job.isSetAside).map(({ id }) => id));
+  const present = new Set(
+    [...messages, ...letters].map(({ id }) => id).filter((id) => !aside.has(id)),
+  );
   // Without a token, a record belongs to the newest dead letter with its text.
   const failed = letters.toReversed().map((letter): Entry => {
     const { reason, manualRetries: retries = 0, failedAt } = letter;
     return {
       ...join(letter),
       letter,
-      place: { reason: withoutSecrets(reason), retries, failedAt },
+      place: {
+        reason: withoutSecrets(reason),
+        retries,
+        failedAt,
+        isOrphan: !present.has(parentIn(reason) ?? ""),
+      },
     };
   }).reverse();
   const gone = [...unlisted.values()].map((record) => entryOf(record, "gone"));

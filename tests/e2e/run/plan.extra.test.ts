@@ -157,3 +157,26 @@ for (let count = 0; count < size(1, 30); count++) {
   const seed = (Number(process.env.AGENTQ_TEST_SEED) || 1) + count;
   scenario(`a night with waits, a cycle and kills ends on two hosts (${count})`, () => play(seed));
 }
+
+scenario("the plan stays private, although a job stops ignoring it", async () => {
+  const world = await night("echo '!/.*' > .gitignore");
+  assert.equal((await states(world, "- [ ] One\n"))[0], 0);
+  assert.deepEqual(world.files(), [".gitignore", "agentq.json", "list"]);
+});
+
+scenario(
+  "a follower goes on once its parent is closed, and fails once that is pruned",
+  async () => {
+    const world = await night("test $id = issue-2 && touch $id || touch .agentq-blocked");
+    const list = (state) =>
+      JSON.stringify([{ id: 1, title: "A", state }, { id: 2, title: "B", body: "After: issue-1" }]);
+    assert.deepEqual(await states(world, list("open")), [
+      1,
+      "issue-1 needs-person",
+      "issue-2 waiting",
+    ]);
+    await runJson(world.ada, ["queue", "failed", "prune", "night", "issue-1"]);
+    assert.deepEqual(await problemsOf(world), ["issue-2"]);
+    assert.deepEqual(await states(world, list("closed")), [0, "issue-2 landed"]);
+  },
+);
