@@ -28,6 +28,7 @@ import { isRoutine } from "../output/states.ts";
 import { terminalColumns } from "../output/table.ts";
 import { milliseconds, queuesOf, shortReason, warn, withBackend } from "./queue/common.ts";
 import { placeOf } from "./queue/create-hint.ts";
+import { refuseSharedQueue } from "./queue/shared-queue.ts";
 import { programOptions, workerOptions } from "./queue/work.ts";
 
 export async function run(
@@ -53,6 +54,7 @@ export async function run(
         "name the agent to run: run QUEUE --agent NAME, or run QUEUE -- AGENT…",
       );
     }
+    await refuseSharedQueue(context, flags, backend, queues);
     await warn(context, backend);
     const worker = workerOptions(context, flags);
     const document = await runJobs(backend, queues, agentOf(flags, agent), {
@@ -85,7 +87,7 @@ export async function run(
       },
     });
     return document.ok ? 0 : signal.aborted ? STOPPED : 1;
-  }, { queue: queues[0], long: true, create: list !== undefined });
+  }, { queue: name, long: true, create: list !== undefined });
 }
 
 async function preview(
@@ -103,7 +105,10 @@ async function preview(
       checks: { verifyCmd: flags["verify-cmd"] as string | undefined },
       onProgress: ({ text }) => context.progress.warn(text),
     });
-  const document = await withBackend(context, flags, previewIn, { queue: queues[0] })
+  const document = await withBackend(context, flags, async (backend) => {
+    await refuseSharedQueue(context, flags, backend, queues);
+    return await previewIn(backend);
+  }, { queue: queues.join(",") })
     // The first run would create it.
     .catch((error) =>
       isAgentqError(error, "backend-missing") ? previewIn(memoryBackend()) : Promise.reject(error)
@@ -153,7 +158,7 @@ async function showStatus(
     context,
     flags,
     (backend) => runStatus(backend, queues, { ...settings, signal, id }),
-    { queue: queues[0] },
+    { queue: queues.join(",") },
   );
   const jobs = withCommands(context, flags, result.jobs);
   const { where } = placeOf(context, flags);

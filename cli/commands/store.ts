@@ -1,9 +1,9 @@
 /** `agentq store init|check|unlock|gc`: the v2 store itself. */
 import { existsSync } from "node:fs";
-import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import { submissionsDirectory, withRemedy } from "../../src/landing/clone/outbox/submissions.ts";
 import { absolutePath } from "../../src/platform/fs/directory.ts";
+import { defaultStores } from "../../src/run/base/stores.ts";
 import { unlockStore } from "../../src/store/lock/unlock.ts";
 import { initStore, openStore } from "../../src/store/mod.ts";
 import { shellWord } from "../../src/platform/process/shell-word.ts";
@@ -12,11 +12,11 @@ import { escapeLine } from "../output/escape.ts";
 import type { CommandModule, Flags } from "../args/spec.ts";
 import { asStateUnavailable } from "../state.ts";
 
-/** `--store DIR`, else the one under the state directory that `agentq queue` uses. */
+/** `--store DIR`, else the first store of `agentq queue` that exists. */
 function storeRoot(context: Context, flags: Flags): string {
-  return absolutePath(
-    typeof flags.store === "string" ? flags.store : join(context.stateDirectory, "store"),
-  );
+  if (typeof flags.store === "string") return absolutePath(flags.store);
+  const stores = defaultStores(context);
+  return stores.find((root) => existsSync(root)) ?? stores[0]!;
 }
 
 /** The outbox's store, or null if it does not exist. */
@@ -36,6 +36,14 @@ function onExisting(
 ): CommandModule {
   return {
     async run(context, _args, flags) {
+      const stores = flags.store === undefined ? defaultStores(context) : [];
+      for (const root of stores.filter((root) => existsSync(root)).slice(1)) {
+        context.progress.line(
+          `Further queues are in a separate store. For that one, run: agentq store ${name} --store ${
+            shellWord(root)
+          }`,
+        );
+      }
       const own = submissionsRoot(context);
       if (own === null) return await run(context, flags);
       const pointer = flags.store === undefined &&
@@ -60,7 +68,10 @@ function onExisting(
 
 export const init: CommandModule = {
   async run(context, _args, flags) {
-    const report = await initStore(storeRoot(context, flags), {
+    const wanted = flags.store === undefined
+      ? defaultStores(context)[0]!
+      : storeRoot(context, flags);
+    const report = await initStore(wanted, {
       allowOpenModes: flags["allow-open-modes"] === true,
       resumeAfterInspection: flags["resume-after-inspection"] === true,
     }).catch((error) => {

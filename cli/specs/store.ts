@@ -5,7 +5,7 @@ const STORE: FlagSpec = {
   name: "store",
   kind: "path",
   value: "DIR",
-  description: "the store (default: the one under the state directory)",
+  description: "the store (default: this project's, or else the machine's)",
 };
 
 export const STORE_COMMANDS: readonly CommandSpec[] = [

@@ -9,6 +9,7 @@ import { CANCELLED, kindOfLetter } from "../../../src/run/rules/letters.ts";
 import { shownName } from "../../output/escape.ts";
 import type { CommandModule } from "../../args/spec.ts";
 import type { Context } from "../../context.ts";
+import { withListing } from "./all-stores.ts";
 import { milliseconds, onQueue, optionalState, printLines, shortReason } from "./common.ts";
 
 type Run = CommandModule["run"];
@@ -27,24 +28,25 @@ function document(letter: DeadLetter) {
   };
 }
 
-export const ls: Run = onQueue(async (backend, context, [name]) => {
-  // Skip other programs' queues whose names agentq does not allow. They cannot have dead letters.
-  const queues = name === undefined
-    ? [...(await backend.list()).filter(isQueueName), ...await backend.failed.left?.() ?? []]
-    : [name];
-  for (const queue of queues) {
-    const letters = await backend.failed.list(queue);
-    if (context.json) printLines(context, letters.map(document));
-    else if (letters.length > 0) {
-      const line = (letter: DeadLetter) =>
-        [
-          ...[letter.queue, letter.failedId, `${letter.attempts}x`].map(shownName),
-          shortReason(letter.reason),
-        ].join("\t");
-      context.print(null, () => letters.map(line).join("\n"));
+export const ls: Run = (context, [name], flags) =>
+  withListing(context, flags, name, async (backend) => {
+    // Skip other programs' queues whose names agentq does not allow. They cannot have dead letters.
+    const queues = name === undefined
+      ? [...(await backend.list()).filter(isQueueName), ...await backend.failed.left?.() ?? []]
+      : [name];
+    for (const queue of queues) {
+      const letters = await backend.failed.list(queue);
+      if (context.json) printLines(context, letters.map(document));
+      else if (letters.length > 0) {
+        const line = (letter: DeadLetter) =>
+          [
+            ...[letter.queue, letter.failedId, `${letter.attempts}x`].map(shownName),
+            shortReason(letter.reason),
+          ].join("\t");
+        context.print(null, () => letters.map(line).join("\n"));
+      }
     }
-  }
-});
+  });
 
 export const show: Run = onQueue(async (backend, context, [name, failedId]) => {
   const letter = await backend.failed.show(name!, failedId!);

@@ -1,6 +1,7 @@
 /** `queue fs read|write|ls`: queues by their control paths. */
 import { controlPath, queueFs } from "../../../src/queuefs/control.ts";
 import type { CommandModule } from "../../args/spec.ts";
+import { withListing } from "./all-stores.ts";
 import { deliverable, inputOf, milliseconds, ownerOf, printLines, withBackend } from "./common.ts";
 import { readMessage } from "./input-limit.ts";
 import { withPayloadWarnings } from "./unreadable.ts";
@@ -8,6 +9,11 @@ import { safeJson, shownName } from "../../output/escape.ts";
 import { writeOut } from "../../output/write.ts";
 
 type Run = CommandModule["run"];
+
+const trimmed = (path: string): string => path.replace(/^\/|\/$/g, "");
+
+/** The queue of a control path, which is checked later. */
+const queueOf = (path: string): string | undefined => /^(.+)\//.exec(trimmed(path))?.[1];
 
 export const read: Run = (context, [path], flags) =>
   withBackend(context, flags, async (backend) => {
@@ -38,7 +44,7 @@ export const read: Run = (context, [path], flags) =>
       ids,
     });
     return 0;
-  });
+  }, { queue: queueOf(path!) });
 
 export const write: Run = (context, [path, given], flags) =>
   withBackend(context, flags, async (backend) => {
@@ -49,11 +55,11 @@ export const write: Run = (context, [path, given], flags) =>
     const answer = await fs.write(path!, data);
     context.print({ schema: "agentq.queue-write/1", path, answer }, () => answer);
     return 0;
-  });
+  }, { queue: queueOf(path!) });
 
-export const ls: Run = (context, [path], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const entries = await queueFs(backend).readdir(path ?? "/");
+export const ls: Run = (context, [path = "/"], flags) =>
+  withListing(context, flags, trimmed(path) || undefined, async ({ list }, backend) => {
+    const entries = await queueFs({ ...backend, list }).readdir(path);
     if (context.json) {
       printLines(context, entries.map((entry) => ({ schema: "agentq.queue-entry/1", ...entry })));
     } else {
@@ -64,5 +70,4 @@ export const ls: Run = (context, [path], flags) =>
             .join("\n"),
       );
     }
-    return 0;
   });

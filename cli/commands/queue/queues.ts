@@ -2,11 +2,12 @@
 import { AgentqError } from "../../../src/errors.ts";
 import { noQueue } from "../../../src/queuefs/backends/shared.ts";
 import { isQueueName } from "../../../src/queuefs/names.ts";
-import type { QueueBackend, QueueCounts } from "../../../src/queuefs/contract.ts";
+import type { QueueCounts } from "../../../src/queuefs/contract.ts";
 import { removeMetrics } from "../../../src/queuefs/metrics-files.ts";
 import { isInTree } from "../../../src/store/names.ts";
 import type { CommandModule } from "../../args/spec.ts";
 import { shownName } from "../../output/escape.ts";
+import { type Listing, withListing } from "./all-stores.ts";
 import { onQueue, printLines, warn, withBackend } from "./common.ts";
 import { countersOf } from "./counters.ts";
 
@@ -26,7 +27,7 @@ export function statusDocument({ pending, processing }: QueueCounts, queue?: str
 }
 
 /** Lists all queues, or the queue `prefix` and its subqueues. Throws `queue-not-found` if `prefix` matches none. */
-async function listed(backend: QueueBackend, prefix: string | undefined): Promise<string[]> {
+async function listed(backend: Listing, prefix: string | undefined): Promise<string[]> {
   const queues = await backend.list(prefix);
   if (prefix !== undefined && queues.length === 0) throw noQueue(prefix);
   return queues;
@@ -41,15 +42,14 @@ export const create: Run = (context, [name], flags) =>
       () => created ? `created ${name}` : `${name} already exists`,
     );
     return 0;
-  }, { create: true });
+  }, { create: true, queue: name });
 
 export const ls: Run = (context, [prefix], flags) =>
-  withBackend(context, flags, async (backend) => {
-    const queues = await listed(backend, prefix);
+  withListing(context, flags, prefix, async (listing) => {
+    const queues = await listed(listing, prefix);
     if (context.json) {
       printLines(context, queues.map((queue) => ({ schema: "agentq.queue-ls/1", queue })));
     } else context.print(null, () => queues.map(shownName).join("\n"));
-    return 0;
   });
 
 export const rm: Run = (context, [name], flags) =>
@@ -64,7 +64,7 @@ export const rm: Run = (context, [name], flags) =>
       () => removed.map(shownName).join("\n"),
     );
     return 0;
-  });
+  }, { queue: name });
 
 export const clear: Run = onQueue(async (backend, context, [name]) => {
   const cleared = await backend.clear(name!);
@@ -82,22 +82,23 @@ export const size: Run = onQueue(async (backend, context, [name]) => {
   );
 });
 
-export const status: Run = onQueue(async (backend, context, [name], flags) => {
-  // Request the counts and the warnings concurrently, to save a round trip.
-  const faults: AgentqError[] = [];
-  const [documents] = await Promise.all([
-    statusDocuments(backend, name, flags.all === true, faults),
-    warn(context, backend),
-  ]);
-  printLines(context, documents);
-  // The available counts have been printed. Now report the queues that could not be counted.
-  const [fault, ...more] = faults;
-  for (const { message } of more) context.progress.line(message);
-  if (fault !== undefined) throw fault;
-});
+export const status: Run = (context, [name], flags) =>
+  withListing(context, flags, name, async (listing, backend) => {
+    // Request the counts and the warnings concurrently, to save a round trip.
+    const faults: AgentqError[] = [];
+    const [documents] = await Promise.all([
+      statusDocuments(listing, name, flags.all === true, faults),
+      warn(context, backend),
+    ]);
+    printLines(context, documents);
+    // The available counts have been printed. Now report the queues that could not be counted.
+    const [fault, ...more] = faults;
+    for (const { message } of more) context.progress.line(message);
+    if (fault !== undefined) throw fault;
+  });
 
 async function statusDocuments(
-  backend: QueueBackend,
+  backend: Listing,
   name: string | undefined,
   all: boolean,
   faults: AgentqError[],
@@ -121,7 +122,7 @@ async function statusDocuments(
     }));
   }
   if (name === undefined) throw new AgentqError("usage", "name a queue, or pass --all");
-  const counts = await backend.status(name);
+  const counts = await backend.holderOf(name).status(name);
   const [deadLetters] = await backend.failed.counts([name]);
   return [{ ...statusDocument(counts), deadLetters }];
 }

@@ -35,7 +35,7 @@ export const wait: Run = (context, [name], flags) => {
       () => queues.map((queue) => `${queue} is complete`).join("\n"),
     );
     return 0;
-  }, { queue: queues[0], open: openWithin(timeoutMs, context.signal) });
+  }, { queue: name, open: openWithin(timeoutMs, context.signal) });
 };
 
 /** How long one call may wait for a database lock. The wait blocks the process, including timers and signals. */

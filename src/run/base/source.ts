@@ -7,7 +7,6 @@
  *   STATE/jobs/ORIGIN/clones/    a folder for each job, with its clone (clones.ts)
  */
 import { join } from "node:path";
-import process from "node:process";
 import { type GitConfig, openConfig } from "../../git/config/config.ts";
 import { type ConfigEntry, quoteConfig } from "../../git/config/config-file.ts";
 import {
@@ -19,7 +18,6 @@ import {
   withSettings,
 } from "../../git/repository/borrowed-login.ts";
 import { openRepository, type Repository } from "../../git/repository/repository.ts";
-import { parseRemoteUrl, resolveRemote } from "../../git/transport/remote.ts";
 import {
   type Context,
   createContext,
@@ -31,6 +29,7 @@ import type { ClientOptions } from "../../landing/client/call/options.ts";
 import { type Client, createClient } from "../../landing/client/commands/mod.ts";
 import { currentDirectory } from "../../platform/fs/directory.ts";
 import { hash } from "../../platform/hash.ts";
+import { locate } from "./stores.ts";
 
 /**
  * Who commits, what may be committed, and how ssh is called. A clone is checked out without filters, and only that of
@@ -92,14 +91,12 @@ export function sourceOf(context: Context): Source {
   const caller = context.repositoryOrNull();
   const config = caller?.config ?? openConfig({ repository: null });
   const base = caller ? caller.workTree ?? caller.gitDir : currentDirectory();
-  const { pushUrl } = resolveRemote(config, context.remote, base);
-  const location = parseRemoteUrl(pushUrl, base, process.env);
-  const whole = location.kind === "file" ? location.path : pushUrl;
+  const { whole, isLocal } = locate(config, context.remote, base);
   const url = withoutPassword(whole);
   const { branch, namespace, stateDirectory: state } = context;
   return {
     ...{ url, namespace, state, caller, config },
-    isLocal: location.kind === "file",
+    isLocal,
     directory: directoryOf({ state, url, namespace }, branch),
     settings: [
       ...ownEntries(config).filter(({ key }) => SETTINGS.test(key)),

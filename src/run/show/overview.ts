@@ -1,5 +1,4 @@
 /** Gives `status` and `report` the jobs of the queues that this machine has run for their branch. */
-import { join } from "node:path";
 import process from "node:process";
 import { spell } from "../../advice/spell.ts";
 import { isAgentqError } from "../../errors.ts";
@@ -13,6 +12,7 @@ import { openBackend } from "../../queuefs/open.ts";
 import { logPathOf } from "../base/logs.ts";
 import { MARK } from "../clone/processes.ts";
 import { directoryOf, sourceOf } from "../base/source.ts";
+import { defaultStore } from "../base/stores.ts";
 import { NEW_JOB } from "../rules/fold.ts";
 import { STATE_WORDS } from "../rules/state-words.ts";
 import { type Place, viewOf } from "../rules/view.ts";
@@ -66,14 +66,19 @@ const isHeldUp = ({ place, record }: Entry): boolean =>
   place === "pending" && Boolean(record?.job.waitsFor) &&
   ["failed", "limit", "login"].includes(record!.job.lastEnd?.report.outcome.kind ?? "");
 
+/** The backend in which a printed command finds the queue. Null if flags that it lacks have chosen the project. */
+async function usualBackend(context: Context, queue: string): Promise<string | null> {
+  if (process.env.AGENTQ_BACKEND) return process.env.AGENTQ_BACKEND;
+  if (context.repo !== undefined || context.defaultRemote === undefined) return null;
+  return await defaultStore(context, [queue]).then((root) => `store:${root}`, () => null);
+}
+
 function shownJobsOf(
   context: Context,
-  address: string,
+  backend: string | false,
   entries: readonly Entry[],
   isRecent: (entry: Entry) => boolean,
 ): ShownJob[] {
-  const usual = process.env.AGENTQ_BACKEND || `store:${join(context.stateDirectory, "store")}`;
-  const backend = address !== usual && address;
   const where = (backend ? ` --backend ${shellWord(backend)}` : "") + stateOption(context);
   return reportsOf(entries).map((report, index) => {
     const entry = entries[index]!;
@@ -126,8 +131,10 @@ export async function jobsOf(
   const queues = [];
   for (const [, some] of groupBy(records, ({ address, queue }) => `${queue} ${address}`)) {
     const entries = await entriesOf(context, some, scope === "all");
+    const { address, queue } = some[0]!;
     queues.push({
       ...some[0]!,
+      named: address !== await usualBackend(context, queue) && address,
       entries,
       shown: scope === "all" ? entries : entries.filter(isProblem),
     });
@@ -135,9 +142,7 @@ export async function jobsOf(
   const { repo, remote, namespace, signal, stateDirectory: state } = context;
   const ended = queues.flatMap(({ shown }) => shown.filter(hasEnded));
   await addTasksOfTargets({ repo, remote, namespace, branch, state, signal }, ended);
-  const jobs = queues.flatMap(({ address, shown }) =>
-    shownJobsOf(context, address, shown, isRecent)
-  )
+  const jobs = queues.flatMap(({ named, shown }) => shownJobsOf(context, named, shown, isRecent))
     .sort(byUrgency);
   const nights = queues.filter(({ entries }) => entries.some(({ place }) => place === "here"))
     .map(({ queue, entries }) => {

@@ -10,10 +10,30 @@ import { openSession } from "../../landing/client/call/session.ts";
 import { lastSeenTip } from "../../landing/clone/working-copy/switch/lines.ts";
 import { readingTip } from "../../landing/queue/objects/read-tip.ts";
 import { branchConfigEntry, CONFIG_FILE } from "../../landing/settings/branch-config.ts";
+import { urlOfRemote } from "../base/stores.ts";
 
 const hasSettingsAt = (objects: ObjectReader, tip: Oid | null): boolean =>
   tip !== null &&
   branchConfigEntry(objects, parseCommit(objects.read(tip).data, tip).tree) !== null;
+
+async function tipOf(context: Context, branch: string): Promise<Oid | null> {
+  const origin = await context.origin();
+  const ref = `refs/heads/${branch}`;
+  return (await origin.refs([ref], context.signal)).refs.get(ref) ?? null;
+}
+
+/** Whether the clone has an origin of its own, and neither its remotes nor its commits connect it to this one. */
+async function isOtherProject(
+  context: Context,
+  clone: Repository,
+  branch: string,
+): Promise<boolean> {
+  const remotes = [...clone.config.subsections("remote"), ...clone.config.getAll("agentq.remote")];
+  const urls = remotes.map((remote) => urlOfRemote(clone, remote));
+  if (urls.length === 0 || urls.includes(urlOfRemote(clone, context.remote))) return false;
+  const tip = await tipOf(context, branch);
+  return tip === null || !clone.objects.has(tip);
+}
 
 async function hasSettings(context: Context, clone: Repository, branch: string): Promise<boolean> {
   const { remote, signal } = context;
@@ -21,8 +41,7 @@ async function hasSettings(context: Context, clone: Repository, branch: string):
     return true;
   }
   const origin = await context.origin();
-  const ref = `refs/heads/${branch}`;
-  const tip = (await origin.refs([ref], signal)).refs.get(ref) ?? null;
+  const tip = await tipOf(context, branch);
   return await readingTip(
     origin,
     tip,
@@ -44,6 +63,7 @@ export async function checkedBranch(
 ): Promise<string> {
   const clone = context.repositoryOrNull();
   if (!clone?.workTree || !fs.existsSync(join(clone.workTree, CONFIG_FILE))) return found;
+  if (await isOtherProject(context, clone, found)) return found;
   if (await hasSettings(context, clone, found)) return found;
   // Before its first ticket, only a clone finds a branch whose settings were pushed with git. The jobs' clones do too.
   const { queue } = await openSession(followingSettings<Context>(Object.create(context)), {

@@ -147,11 +147,12 @@ for (const [index, records] of ["with", "without"].entries()) {
     const world = await night(EDIT);
     await world.enqueue("b", "Do b\nAfter: a");
     await world.enqueue("a");
+    const { root } = await runJson(world.ada, ["store", "check"]);
     const program = `
       import { openBackend, runJobs } from ${
       JSON.stringify(join(import.meta.dirname, "../../../mod.ts"))
     };
-      const backend = await openBackend("store:" + process.env.AGENTQ_STATE + "/store");
+      const backend = await openBackend(${JSON.stringify(`store:${root}`)});
       const { settleAndDequeue } = backend;
       backend.settleAndDequeue = async (queue, endings, options) => {
         const turn = await settleAndDequeue.call(backend, queue, endings, options);
