@@ -41,8 +41,16 @@ export function createWaiting(queues: Queues, landing: Landing): Waiting {
     return listing.tasks;
   }
 
+  /** It spares the listing of a long queue. Where calls are expensive, queues are short. */
+  async function isNextFree(): Promise<boolean> {
+    const queue = queues.queues[0]!;
+    const next = queues.backend.pace ? null : await queues.backend.peek(queue);
+    const label = next && `${labelOf({ queue, id: next.id })} `;
+    return label !== null && ![...deferred.keys()].some((key) => key.startsWith(label));
+  }
+
   async function look(isUrgent: boolean): ReturnType<Waiting["look"]> {
-    if (deferred.size === 0) return "take";
+    if (deferred.size === 0 || await isNextFree()) return "take";
     const messages = await messagesOf(queues);
     const busy = new Set(messages.filter(({ state }) => state === "processing").map(labelOf));
     const idle = messages.filter((one) => !busy.has(labelOf(one))).map((message) => ({
