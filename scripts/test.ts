@@ -13,6 +13,7 @@
  * A skipped test counts as a failure, and a failed test is never retried. Generated cases are the
  * same in every run unless AGENTQ_TEST_SEED gives another number, or `random`.
  */
+import { existsSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
@@ -28,11 +29,9 @@ import {
   STATIC_CHECKS,
 } from "./test/plan.ts";
 import { scratchRoot } from "./test/scratch.ts";
+import { type ServerPool, serverPool } from "./test/servers.ts";
 import { LEFT_OUT, suiteOf } from "./test/suites.ts";
 import { recordTime } from "./test/times.ts";
-
-/** Compiling the command server costs as much as loading its source this many times. */
-const SERVER_BREAK_EVEN = 8;
 
 const totals = { passed: 0, failed: 0, cpuSeconds: 0 };
 const idleAtStart = idleMilliseconds();
@@ -100,12 +99,15 @@ function recording(job: Job): Job {
   return { ...job, run };
 }
 
-/** Returns the path of the compiled command server, unless too few of the tests use it. */
-async function compileServer(tests: readonly PlannedTest[]): Promise<string | undefined> {
-  if (tests.filter(({ inProcess }) => inProcess).length < SERVER_BREAK_EVEN) return undefined;
-  const path = resolve("node_modules/.cache/command-server");
-  const command = ["bun", "tests/e2e/harness/in-process/compile.ts", path];
-  return await report(checkJob("compile the command server", command), () => "") ? path : undefined;
+/** Returns the command servers, if any of the tests can use them. */
+async function prepareServers(tests: readonly PlannedTest[]): Promise<ServerPool | undefined> {
+  // The stand-in is a bash script, and the servers know only this checkout's source.
+  const canServe = existsSync("/bin/bash") && !process.env.AGENTQ_BIN;
+  if (!canServe || !tests.some(({ inProcess }) => inProcess)) return undefined;
+  const bundle = resolve("node_modules/.cache/commands.cjs");
+  const command = ["bun", "tests/e2e/harness/in-process/bundle.ts", bundle];
+  const isBundled = await report(checkJob("bundle the commands", command), () => "");
+  return isBundled ? serverPool(bundle) : undefined;
 }
 
 const mayUsePrograms = (file: string): boolean => suiteOf(file) !== "quick";
@@ -147,7 +149,7 @@ async function main(): Promise<void> {
   console.log(`seed ${process.env.AGENTQ_TEST_SEED} (AGENTQ_TEST_SEED), scratch in ${scratch}`);
   const compiles = !values["no-compile"];
   if (compiles && !await report(checkJob("compile", ["sh", "compile.sh"]), () => "")) return;
-  const server = await compileServer(tests);
+  const servers = await prepareServers(tests);
   const builds = totals.passed + totals.failed;
 
   const checks = positionals.length > 0 || name || skipQuick
@@ -159,7 +161,7 @@ async function main(): Promise<void> {
     ...checks.map(([title, command]) => checkJob(title, command)),
     ...tests.map((test) => {
       const scratch = scratchRoot(disk || test.disk);
-      const job = prepareJob(test, { scratch, long, name, allGroups, server });
+      const job = prepareJob(test, { scratch, long, name, allGroups, servers });
       return long || name || isRepeat(test) ? job : recording(job);
     }),
   ];

@@ -8,6 +8,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { isQuick, type PlannedTest } from "./plan.ts";
 import { runtimeOptions } from "./runtime-options.ts";
+import type { Execution, ServerPool } from "./servers.ts";
 
 export interface Outcome {
   readonly passed: number;
@@ -79,13 +80,13 @@ const MEASURE = join(import.meta.dirname!, "measure.ts");
 const readCpuSeconds = (path: string): number =>
   existsSync(path) ? Number(readFileSync(path, "utf8")) : 0;
 
-/** Runs a command, then kills what it left running. `problem` is null if it exited with 0. */
+/** Runs a command, then kills what it left running. */
 async function execute(
   [program, ...args]: readonly string[],
   scratch: string,
   minutes: number,
   env: Record<string, string | undefined> = {},
-): Promise<{ problem: string | null; output: string; cpuSeconds: number }> {
+): Promise<Execution> {
   // The output goes to a file, because an orphan would keep a pipe open.
   const log = join(scratch, "output.log");
   const fd = openSync(log, "a");
@@ -155,15 +156,12 @@ export interface TestOptions {
   readonly name?: string;
   /** A test that this machine cannot run counts as failed. */
   readonly allGroups?: boolean;
-  /** The compiled command server. Without it, the server runs from source. */
-  readonly server?: string;
+  /** Without these, every command runs in the binary. */
+  readonly servers?: ServerPool;
 }
 
 function testCommand(test: PlannedTest, report: string, options: TestOptions) {
-  const { file, runtime, inProcess, leftOut } = test;
-  // The server's stand-in is a bash script, and it knows only this checkout's source.
-  const usesServer = inProcess && existsSync("/bin/bash") && !process.env.AGENTQ_BIN;
-  const server = options.server ? [options.server] : ["bun", "tests/e2e/harness/command-server.ts"];
+  const { file, runtime, leftOut } = test;
   const { name, long } = options;
   const flags = runtime === "deno"
     ? ["-A", "--no-check", "--quiet", `--junit-path=${report}`, ...name ? ["--filter", name] : []]
@@ -174,8 +172,23 @@ function testCommand(test: PlannedTest, report: string, options: TestOptions) {
       ...name ? ["--pass-with-no-tests", "-t", name.replace(/[^\w\s]/g, "\\$&")] : [],
       ...leftOut && !name ? ["-t", `^(?![^]*(?:${leftOut.source}))`] : [],
     ];
-  const command = [runtime, "test", "--preload=./tests/helpers/seed.ts", ...flags, `./${file}`];
-  return usesServer ? [...server, ...command] : command;
+  return [runtime, "test", "--preload=./tests/helpers/seed.ts", ...flags, `./${file}`];
+}
+
+/** Like `execute`, with a command server that is this command's alone until it ends. */
+async function executeWithServer(
+  servers: ServerPool,
+  ...[command, scratch, minutes, env]: Parameters<typeof execute>
+): Promise<Execution> {
+  const standIn = join(await mkdtemp(join(scratch, "stand-in-")), "agentq");
+  const release = await servers.acquire(standIn, { ...process.env, ...env, TMPDIR: scratch });
+  const run = await execute(command, scratch, minutes, { ...env, AGENTQ_TEST_STAND_IN: standIn });
+  const served = await release({ hasPassed: run.problem === null });
+  return {
+    problem: run.problem ?? served.problem,
+    output: run.output + served.output.slice(-OUTPUT_LIMIT),
+    cpuSeconds: run.cpuSeconds + served.cpuSeconds,
+  };
 }
 
 /** Recognizes the error of `needs` in tests/helpers/groups.ts. */
@@ -208,7 +221,10 @@ export function testJob(test: PlannedTest, options: TestOptions): Job {
         }
         const report = join(scratch, "junit.xml");
         const minutes = LIMIT_MINUTES[options.long ? "long" : "quick"];
-        const run = await execute(testCommand(test, report, options), scratch, minutes, env);
+        const command = testCommand(test, report, options);
+        const run = test.inProcess && options.servers
+          ? await executeWithServer(options.servers, command, scratch, minutes, env)
+          : await execute(command, scratch, minutes, env);
         const xml = existsSync(report) ? readFileSync(report, "utf8") : "";
         const { passed, failures } = countReport(xml, options.name ? /^/ : test.leftOut);
         const problem = run.problem ?? (passed === 0 && !options.name ? "no test ran" : null);

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
-import { readFileSync, rmSync } from "node:fs";
+import { execFileSync } from "node:child_process";
+import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { relative, resolve } from "node:path";
+import process from "node:process";
 import { test } from "node:test";
 import { ALL_PACKAGES, packagesOf } from "../../scripts/test/debian.ts";
 import { testJob } from "../../scripts/test/jobs.ts";
@@ -23,6 +25,7 @@ import {
   WITH_PROGRAM,
   WITHOUT_GIT,
 } from "../../scripts/test/plan.ts";
+import { serverPool } from "../../scripts/test/servers.ts";
 import { suiteOf, SUITES } from "../../scripts/test/suites.ts";
 import { readTimes, recordTime, saveTimes } from "../../scripts/test/times.ts";
 import { tempDir, write } from "../helpers/git.ts";
@@ -238,4 +241,88 @@ test("the lanes start every job in order, and finish after the last one", async 
     finished++;
   }));
   assert.deepEqual([started, finished], [numbers, 40]);
+});
+
+let bundle;
+
+/** Runs test files in turn with one pool of command servers. Each body gets `server`, the process id of its own. */
+async function runOnServers(...bodies) {
+  if (!bundle) {
+    bundle = `${tempDir()}/commands.cjs`;
+    execFileSync(process.execPath, ["tests/e2e/harness/in-process/bundle.ts", bundle]);
+  }
+  // This replaces `runInProcess` with a command that evaluates its argument inside the bundle.
+  const evaluating = `${tempDir()}/commands.cjs`;
+  const hook = "module.exports = { runInProcess: (args) => eval(`(async () => {${args[1]}})()`)" +
+    ".then((status = 0) => ({ status })) };";
+  writeFileSync(evaluating, readFileSync(bundle, "utf8").replace(/\}\)\s*$/, () => `${hook}})`));
+  const servers = serverPool(evaluating);
+  const outcomes = [];
+  for (const body of bodies) {
+    const scratch = tempDir();
+    write(
+      scratch,
+      "one.test.ts",
+      `import assert from "node:assert/strict";
+       import { spawn, spawnSync } from "node:child_process";
+       import fs from "node:fs";
+       import { test } from "node:test";
+       const standIn = process.env.AGENTQ_TEST_STAND_IN;
+       const inServer = (code) => spawnSync(standIn, ["status", code]).status;
+       test("one", async () => {
+         inServer('require("fs").writeFileSync("${scratch}/pid", String(process.pid))');
+         const server = Number(fs.readFileSync("${scratch}/pid", "utf8"));
+         ${body}
+       });`,
+    );
+    const file = relative(".", `${scratch}/one.test.ts`);
+    const job = testJob({ file, runtime: "bun", inProcess: true }, { scratch, servers });
+    const { failures, cpuSeconds } = await job.run();
+    outcomes.push({ failures, cpuSeconds, server: readFileSync(`${scratch}/pid`, "utf8") });
+  }
+  return outcomes;
+}
+
+const inServer = (code) => `assert.equal(inServer(${JSON.stringify(code)}), 0);`;
+
+test("a command server keeps no variable, timer, listener or process for the next file", async () => {
+  const marks = tempDir();
+  const [first, second] = await runOnServers(
+    inServer(`
+      current.left = globalThis.left = process.env.LEFT = "yes";
+      process.on("left", () => {});
+      setInterval(() => process.env.IS_SECOND && process.exit(1), 1);
+      require("child_process").execSync("setsid sleep 600 >/dev/null 2>&1 & echo $! > ${marks}/pid");
+      const began = process.cpuUsage();
+      while (process.cpuUsage(began).user < 5e5);`),
+    `assert.throws(() => process.kill(Number(fs.readFileSync("${marks}/pid", "utf8")), 0), /ESRCH/);` +
+      inServer(`
+        process.env.IS_SECOND = "1";
+        await Bun.sleep(20);
+        const left = [current.left, globalThis.left, process.env.LEFT, process.listenerCount("left")];
+        return left.filter(Boolean).length;`),
+  );
+  assert.deepEqual([first.failures, second.failures, second.server], [[], [], first.server]);
+  assert.ok(first.cpuSeconds >= 0.5, `${first.cpuSeconds} s`);
+});
+
+test("a file that fails, or kills or changes its command server, leaves the next a new one", async () => {
+  const marks = tempDir();
+  const stuck = `require("fs").writeFileSync("${marks}/stuck", ""); await new Promise(() => {});`;
+  const files = [
+    [1, 'process.kill(server, "SIGKILL");'],
+    [1, "assert.fail();"],
+    [0, inServer("process.umask(0o077);")],
+    [0, inServer('process.chdir("/");')],
+    [0, inServer('require("fs").openSync("package.json");')],
+    [
+      0,
+      `spawn(standIn, ["status", ${JSON.stringify(stuck)}], { stdio: "ignore" }).unref();
+       while (!fs.existsSync("${marks}/stuck")) await Bun.sleep(10);`,
+    ],
+    [0, inServer("")],
+  ];
+  const outcomes = await runOnServers(...files.map(([, body]) => body));
+  assert.deepEqual(outcomes.map(({ failures }) => failures.length), files.map(([count]) => count));
+  assert.equal(new Set(outcomes.map(({ server }) => server)).size, files.length);
 });

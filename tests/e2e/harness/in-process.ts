@@ -7,17 +7,13 @@ import process from "node:process";
 import { runCommandLine } from "../../../cli/run.ts";
 import "../../helpers/inline-digest.ts";
 import { current } from "./in-process/current.ts";
+import { replaceEnvironment } from "./in-process/environment.ts";
 import "./in-process/mocks.ts";
 
 const SIGNALS = ["SIGINT", "SIGTERM", "SIGHUP"] as const;
 
 // Bun reads HOME only once.
 os.homedir = () => process.env.HOME;
-
-function replaceEnvironment(env): void {
-  for (const name of Object.keys(process.env)) delete process.env[name];
-  Object.assign(process.env, env);
-}
 
 /** A detached waiter costs a second, so `submit --background` leaves one only `withWaiters`. */
 export async function runInProcess(args: string[], { cwd, env, withWaiters, onOutput }) {

@@ -1,4 +1,4 @@
-/** Puts the replacements in place when running from source. compile.ts does that while it bundles. */
+/** Puts the replacements in place when running from source. bundle.ts does that while it bundles. */
 import { mock } from "bun:test";
 import { REPLACEMENTS } from "./replacements.ts";
 
