@@ -6,6 +6,7 @@
  *   npm test -- --disk                with scratch files on disk instead of in memory
  *   npm test -- --all-groups          a test that this machine cannot run counts as failed
  *   npm test -- --no-compile          with dist/agentq as it is
+ *   npm test -- --machine 2/4         the second of four shares, which take about equally long
  *   npm run test:all                  everything that CI runs, after installing the programs for it
  *   npm run test:all -- --skip-quick  only what `npm test` leaves out
  *   npm run test:long                 those and test/long-only.ts, at their full size
@@ -21,6 +22,7 @@ import { installFromCondaForge } from "./test/conda.ts";
 import { installCommand, installDebianPackages, isMissing, packagesOf } from "./test/debian.ts";
 import { checkJob, type Job, type Outcome, testJob, type TestOptions } from "./test/jobs.ts";
 import { idleMilliseconds, runInLanes } from "./test/lanes.ts";
+import { parseMachine, shareOf } from "./test/machines.ts";
 import {
   isRepeat,
   LONG_STATIC_CHECKS,
@@ -31,7 +33,7 @@ import {
 import { scratchRoot } from "./test/scratch.ts";
 import { type ServerPool, serverPool } from "./test/servers.ts";
 import { LEFT_OUT, suiteOf } from "./test/suites.ts";
-import { recordTime } from "./test/times.ts";
+import { readSavedTimes, readTimes, recordTime } from "./test/times.ts";
 
 const totals = { passed: 0, failed: 0, cpuSeconds: 0 };
 const idleAtStart = idleMilliseconds();
@@ -128,6 +130,7 @@ async function main(): Promise<void> {
       "skip-quick": { type: "boolean" },
       "all-groups": { type: "boolean" },
       "no-compile": { type: "boolean" },
+      machine: { type: "string", default: "1/1" },
       disk: { type: "boolean" },
       name: { type: "string", short: "t" },
     },
@@ -137,9 +140,13 @@ async function main(): Promise<void> {
   process.chdir(resolve(import.meta.dirname!, ".."));
   prepareEnvironment(long);
   const scope = long ? "long" : values.all ? "all" : "quick";
-  const tests = plan({ paths: positionals, scope, skipQuick });
+  const machine = parseMachine(values.machine);
+  // Machines must agree on their shares, so the times that one has recorded do not count.
+  const times = machine.count > 1 ? readSavedTimes() : readTimes();
+  const planned = plan({ paths: positionals, scope, skipQuick }, times);
+  const tests = shareOf(machine, planned, times);
   if (scope !== "quick") {
-    const files = tests.map(({ file }) => file).filter(mayUsePrograms);
+    const files = planned.map(({ file }) => file).filter(mayUsePrograms);
     askFor(installDebianPackages(packagesOf(files)));
   } else if (positionals.length === 0 && !skipQuick) {
     runsLeftOut = plan({ paths: [], scope: "all", skipQuick: true }).length;
@@ -152,7 +159,7 @@ async function main(): Promise<void> {
   const servers = await prepareServers(tests);
   const builds = totals.passed + totals.failed;
 
-  const checks = positionals.length > 0 || name || skipQuick
+  const checks = positionals.length > 0 || name || skipQuick || machine.number > 1
     ? []
     : Object.entries(long ? LONG_STATIC_CHECKS : STATIC_CHECKS);
   let finished = 0;
@@ -166,7 +173,7 @@ async function main(): Promise<void> {
     }),
   ];
   await runInLanes(jobs.map((job) => () => report(job, progress)));
-  if (totals.passed + totals.failed + notRun.length === builds) {
+  if (name && totals.passed + totals.failed + notRun.length === builds) {
     throw new Error(`No test has "${name}" in its name.`);
   }
 }

@@ -11,15 +11,27 @@ permissions:
 jobs:
   test:
     runs-on: ubuntu-latest
-    timeout-minutes: 30
+    timeout-minutes: 45
+    strategy:
+      fail-fast: false
+      matrix:
+        machine: [1, 2, 3, 4]
+    # The tests install Debian's packages, mount file systems and make namespaces.
+    container:
+      image: node:22-bookworm
+      options: --init --privileged --tmpfs /dev/shm:exec,size=8g
     steps:
+      # Some tests build earlier releases from history.
       - uses: actions/checkout@v7
         with:
+          fetch-depth: 0
           persist-credentials: false
-      - uses: actions/setup-node@v7
+      # The tests' git reads no settings, so it trusts only a repository of its own user.
+      - name: Own the checkout
+        run: chown -R root:root .
+      - uses: mamba-org/setup-micromamba@v3
         with:
-          node-version: 22
-      - name: Install the dependencies
-        run: npm ci
+          micromamba-binary-path: /usr/local/bin/micromamba
+          init-shell: none
       - name: Test
-        run: npm test
+        run: .ci/run --machine ${{ matrix.machine }}/${{ strategy.job-total }}

@@ -31,6 +31,19 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   "landing/lander/methods/signing.": "rest",
   "store/init.": "rest",
 
+  // These are the costliest of their folder.
+  "landing/checks/runner.": "rest",
+  "landing/checks/settings.": "rest",
+  "landing/clone/tasks/checkpoint.": "rest",
+  "landing/lander/defects.": "rest",
+  "landing/lander/passing-refusal.": "rest",
+  "landing/lander/rebases.": "rest",
+  "landing/lander/train/delays.": "rest",
+  "landing/lander/train/probes.": "rest",
+  "landing/lander/train/rules.": "rest",
+  "landing/lander/train/unchecked.": "rest",
+  "landing/queue/chain.": "rest",
+
   // These install gigabytes of compilers.
   "ecosystems/": "manual",
   // These need a repository on a host.

@@ -1,5 +1,5 @@
 /**
- * The CPU time of each test file, by which the costliest start first.
+ * The CPU time of each test file, by which the costliest start first, and machines divide the work.
  *
  *   a test run ──▶ a log in node_modules/.cache ── `bun scripts/test/times.ts` ──▶ times.json, which is committed
  */
@@ -14,6 +14,17 @@ const LOG = "node_modules/.cache/test-times.log";
 /** Seconds by the path of the file. */
 export type Times = Readonly<Record<string, number>>;
 
+/** The CPU time of a file that has none recorded. It is about the mean. */
+const ASSUMED_SECONDS = 6;
+
+export const secondsOf = (file: string, times: Times): number => times[file] ?? ASSUMED_SECONDS;
+
+/** The committed times, which are the same on every machine. */
+export function readSavedTimes(root: string = ROOT): Times {
+  const text = readFileSync(join(root, SAVED), "utf8");
+  return z.record(z.string(), z.number()).parse(JSON.parse(text));
+}
+
 /** Appends to the log, because several runners may share a checkout. */
 export function recordTime(file: string, seconds: number, root: string = ROOT): void {
   const log = join(root, LOG);
@@ -23,9 +34,8 @@ export function recordTime(file: string, seconds: number, root: string = ROOT): 
 
 /** The newest time that this checkout has recorded for each file, or else the committed one. */
 export function readTimes(root: string = ROOT): Times {
-  const read = (path: string): string => readFileSync(join(root, path), "utf8");
-  const times = z.record(z.string(), z.number()).parse(JSON.parse(read(SAVED)));
-  const log = existsSync(join(root, LOG)) ? read(LOG) : "";
+  const times = { ...readSavedTimes(root) };
+  const log = existsSync(join(root, LOG)) ? readFileSync(join(root, LOG), "utf8") : "";
   for (const [, seconds, file] of log.matchAll(/^(\d+) (.+)$/gm)) times[file!] = Number(seconds);
   return times;
 }

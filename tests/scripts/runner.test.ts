@@ -8,6 +8,7 @@ import { ALL_PACKAGES, packagesOf } from "../../scripts/test/debian.ts";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
 import { LONG_FILES, LONG_TESTS } from "../../scripts/test/long-only.ts";
+import { parseMachine, shareOf } from "../../scripts/test/machines.ts";
 import {
   ALWAYS_WITH_NEWEST_GIT,
   IN_PROCESS,
@@ -27,7 +28,13 @@ import {
 } from "../../scripts/test/plan.ts";
 import { serverPool } from "../../scripts/test/servers.ts";
 import { suiteOf, SUITES } from "../../scripts/test/suites.ts";
-import { readTimes, recordTime, saveTimes } from "../../scripts/test/times.ts";
+import {
+  readSavedTimes,
+  readTimes,
+  recordTime,
+  saveTimes,
+  secondsOf,
+} from "../../scripts/test/times.ts";
 import { tempDir, write } from "../helpers/git.ts";
 
 const runs = (selection) => plan({ paths: [], scope: "quick", ...selection });
@@ -139,6 +146,7 @@ test("a recorded time counts at once, and reaches a fresh clone only when it is 
   for (const seconds of [9, 4.2]) recordTime("two", seconds, root);
   assert.deepEqual(readTimes(root), { one: 1, two: 5, deleted: 3 });
   assert.equal(readFileSync(`${root}/scripts/test/times.json`, "utf8"), saved);
+  assert.deepEqual(readSavedTimes(root), JSON.parse(saved));
   saveTimes(root);
   rmSync(`${root}/node_modules`, { recursive: true });
   assert.deepEqual(readTimes(root), { one: 1, two: 5 });
@@ -197,6 +205,23 @@ test("the two stages of CI have each run of test:all once", () => {
     [...names({}), ...names({ scope: "all", skipQuick: true })].sort(),
     [...new Set(names({ scope: "all" }))].sort(),
   );
+});
+
+test("machines have each run once, in shares that take equally long", () => {
+  const times = readSavedTimes();
+  for (const scope of ["quick", "all", "long"]) {
+    const all = plan({ paths: [], scope }, times);
+    const shares = ["1/3", "2/3", "3/3"].map((text) => shareOf(parseMachine(text), all, times));
+    const places = shares.flat().map((run) => all.indexOf(run));
+    assert.deepEqual(places.sort((a, b) => a - b), [...all.keys()]);
+    const sums = shares.map((runs) =>
+      runs.reduce((sum, { file }) => sum + secondsOf(file, times), 0)
+    );
+    assert.ok(Math.max(...sums) <= 1.05 * Math.min(...sums), `${sums}`);
+  }
+  for (const text of ["0/3", "4/3", "3", "1/2/3", "a/b", ""]) {
+    assert.throws(() => parseMachine(text), /such as 2\/4/, text);
+  }
 });
 
 test("a new file reaches CI without an entry, and a wrong path is an error", () => {
