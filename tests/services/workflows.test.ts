@@ -17,7 +17,7 @@ function lint(input: string): [status: number | null, output: string] {
 
 const project = { has: () => false, read: () => "", list: () => [] };
 
-for (const name of ["release", "macos", "test"]) {
+for (const name of ["release", "macos", "test", "nightly"]) {
   test(`the ${name} workflow passes actionlint`, () => {
     const path = new URL(`../../.github/workflows/${name}.yml`, import.meta.url);
     assert.deepEqual(lint(readFileSync(path, "utf8")), [0, ""]);

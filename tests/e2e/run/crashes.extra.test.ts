@@ -89,6 +89,8 @@ const POINTS: Readonly<Record<string, Point>> = {
 };
 
 async function killAt(gate: Gate, world: World, flags: string[] = []): Promise<void> {
+  // A story may have given the origin another URL, which has its own queues.
+  await runJson(world.ada, ["queue", "create", "night"]);
   await world.enqueue("a");
   const worker = world.startRun(...flags);
   await gate.reached();

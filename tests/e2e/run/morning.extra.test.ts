@@ -177,6 +177,8 @@ scenario("more jobs cost the status and the report no more requests", async () =
       "origin",
       `${server.url}/${world.origin.dir.split("/").at(-1)}`,
     );
+    // Another URL is another project.
+    await runJson(world.ada, ["queue", "create", "night"]);
     const counts = [];
     for (const ids of [["a"], ["b", "c", "d", "e", "f"]]) {
       for (const id of ids) await world.enqueue(id);
