@@ -41,6 +41,11 @@ const ROWS = {
   "waits with another text": [[message(edited)], "update"],
   "waits for an item with another text": [[message({ ...edited, hasStarted: true })], "continue"],
   "has failed, and was edited": [[letter("failed", edited)], "skip failed"],
+  "has failed, was edited, and was landed by hand": [[
+    letter("failed", edited),
+    landed(edited),
+    landing(edited),
+  ], "hold changed"],
   "is not needed": [[letter("not-needed")], "skip not-needed"],
   "was not needed with another text": [[letter("not-needed", edited)], "hold changed"],
   "has a waiting task": [[task(null, "queued")], "adopt"],
@@ -106,6 +111,8 @@ test("the history follows merges, reverts, their reverts and force-pushes", () =
   assert.equal(standing(), "abc");
   git(dir, "revert", "--no-edit", "night");
   assert.equal(standing(), "ab");
+  git(dir, "cherry-pick", "night");
+  assert.equal(standing(), "abc");
   git(dir, "reset", "-q", "--hard", "night~2");
   assert.equal(standing(), "a");
 });

@@ -35,11 +35,15 @@ export function tailOf(path: string, bytes: number): string {
   }
 }
 
-/** Keeps the job's text, so that it can be sent back after a revert. The job does not depend on that. */
-export function saveText(job: Parameters<typeof logPathOf>[0], text: string): void {
+/** Keeps a text beside the log: by default the job's own, so that it can be sent back after a revert. The job does not depend on that. */
+export function saveText(
+  job: Parameters<typeof logPathOf>[0],
+  text: string,
+  extension = "txt",
+): void {
   quietly(() => {
     fs.mkdirSync(dirname(logPathOf(job)), { recursive: true, mode: 0o700 });
-    fs.writeFileSync(logPathOf(job, "txt"), text, { mode: 0o600 });
+    fs.writeFileSync(logPathOf(job, extension), text, { mode: 0o600 });
   });
 }
 

@@ -8,7 +8,7 @@ import { newestTicket } from "../rules/task.ts";
 import { excuseFor, limitsOf } from "./limits.ts";
 import type { Delivery, Key } from "./delivery.ts";
 import { readParents, retryFollowers } from "./parents.ts";
-import { begin, repair, replace, requeue, update, wait } from "./rounds.ts";
+import { begin, repair, replace, requeue, revive, update, wait } from "./rounds.ts";
 import { recover, start } from "./start.ts";
 import { submit } from "./submit.ts";
 import { readText } from "./text.ts";
@@ -63,6 +63,9 @@ async function act(delivery: Delivery, step: Action, key: Key, facts: Facts): Pr
     case "replace":
       await replace(delivery, key.other!.task);
       return null;
+    case "revive":
+      await revive(delivery, task!);
+      return null;
     case "begin":
       await begin(delivery);
       return key;
@@ -104,7 +107,7 @@ export async function deliver(delivery: Delivery): Promise<Exit> {
   const admission = admit({
     ...record,
     clone: await place.enter(),
-    isOffList: run.options.list ? parts.item !== null && !listed : record.job.isSetAside,
+    isOffList: run.options.list !== undefined && parts.item !== null && !listed,
     verdict: parts.isRetried ? null : listed?.verdict ?? null,
   });
   if (admission.do === "abandon") {

@@ -6,10 +6,11 @@ import type { TaskDocument } from "../../landing/client/commands/schemas.ts";
 import { CHANGES_REQUESTED } from "../../landing/queue/chain/decision-text.ts";
 import { afterRefusal } from "../agent/prompt.ts";
 import { isFault } from "../base/faults.ts";
+import { saveText } from "../base/logs.ts";
 import { inClone } from "../clone/clones.ts";
 import { hasOwnCommits } from "../clone/stray-work.ts";
 import type { Round } from "../rules/events.ts";
-import { isInConflict, isOpen, newestTicket, whyGivenUp } from "../rules/task.ts";
+import { isInConflict, isOpen, isSetAside, newestTicket } from "../rules/task.ts";
 import type { CheckOptions } from "../base/options.ts";
 import type { Delivery, Key } from "./delivery.ts";
 import { cancelTask, REASONS } from "../clone/withdrawal.ts";
@@ -39,12 +40,19 @@ export async function begin(delivery: Delivery): Promise<void> {
   await open(delivery, "job", null);
 }
 
+/** The work of a task that has not landed becomes the patch. */
 export async function replace(
-  { landing, place }: Delivery,
+  { landing, place, record }: Delivery,
   task: TaskStatusDocument,
 ): Promise<void> {
+  const { patch = "" } = task.landed === null
+    ? await landing.use((client) => client.show(task.ticket, { patch: true }))
+      // A purge may have removed its commits.
+      .catch((error) => isFault(error) ? Promise.reject(error) : { patch: "" })
+    : {};
+  if (patch !== "") saveText(record, patch, "patch");
   if (isOpen(task)) await cancelTask(landing, task, "reworded");
-  await place.note({ type: "replaced", task: task.number });
+  await place.note({ type: "replaced", task: task.number, hasPatch: patch !== "" });
 }
 
 /** It only fast-forwards. A merge would commit unfinished work through the project's hooks. */
@@ -63,8 +71,8 @@ export async function update({ run, record, place, reservation }: Delivery): Pro
 
 /** Returns null if another clone has been quicker. This one could then never reopen the task, but a new one can. */
 async function reopen({ place }: Delivery, task: TaskStatusDocument): Promise<TaskDocument | null> {
-  const revive = task.ended?.reason === REASONS.dead || whyGivenUp(task) === "setAside";
-  const reopened = await place.use((client) => client.reopen(task.number, { revive }))
+  const isWithdrawn = task.ended?.reason === REASONS.dead || isSetAside(task);
+  const reopened = await place.use((client) => client.reopen(task.number, { revive: isWithdrawn }))
     .catch((error) => isAgentqError(error, "task-taken") ? null : Promise.reject(error));
   if (reopened?.outcome === "reopened") return reopened;
   await place.drop();
@@ -85,6 +93,11 @@ export async function repair(
   const request = task.ended?.reason?.startsWith(CHANGES_REQUESTED) ? task.ended.reason : null;
   const cause = isInConflict(task) ? "conflict" : "refusal";
   await open(delivery, cause, task, afterRefusal(reopened, result, request));
+}
+
+export async function revive(delivery: Delivery, task: TaskStatusDocument): Promise<void> {
+  await delivery.place.renewClone();
+  if (await reopen(delivery, task)) await open(delivery, "rebase", task);
 }
 
 export async function wait(delivery: Delivery, inNewClone: boolean): Promise<void> {

@@ -2,7 +2,6 @@
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { quietly } from "../../platform/quietly.ts";
 import { nameOfList, type RunOptions } from "../base/options.ts";
-import { jobsIn } from "../base/ownership.ts";
 import { amend, type JobRecord } from "../base/records.ts";
 import type { Ground } from "../base/run.ts";
 import { partsOf } from "../base/wording.ts";
@@ -10,6 +9,7 @@ import { titleOfText } from "../base/job-text.ts";
 import { cancelTask } from "../clone/withdrawal.ts";
 import { forgetSubmissions } from "../clone/workplace.ts";
 import { givesUpTask } from "../rules/list.ts";
+import { isQueued } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
 import type { Survey } from "./survey.ts";
 
@@ -28,12 +28,12 @@ export function jobsAside(survey: Survey, list: NonNullable<RunOptions["list"]>)
   return [...new Set([...closed, ...records.keys()])].flatMap((id): Aside[] => {
     const [message, record, found] = [messages.get(id), records.get(id)?.at(-1), tasks.get(id)];
     const payload = message ?? letters.get(id)?.at(-1);
-    const isOfAList = payload ? partsOf(payload).item !== null : record?.list !== undefined ||
-      record === undefined && jobsIn(found?.message ?? "").length > 0;
+    const isOfAList = payload ? partsOf(payload).item !== null : record?.list !== undefined;
     const isOfThisList = closed.has(id) || (record?.list ?? name) === name;
     if (listed.has(id) || !isOfAList || !isOfThisList || message?.state === "processing") return [];
-    const place = message ? "pending" : payload || record ? "ended" : "unknown";
-    const task = found && givesUpTask(found, place) ? found : undefined;
+    // Another queue may have a job with this id.
+    const isOwn = found !== undefined && record?.job.task === found.number;
+    const task = isOwn && givesUpTask(found, message !== undefined) ? found : undefined;
     const { ending, isSetAside } = record?.job ?? {};
     const isNews = record ? !isSetAside && !(ending && isLanded(ending)) : payload !== undefined;
     if (!isNews && task === undefined) return [];
@@ -50,7 +50,7 @@ export async function setAside(
 ): Promise<void> {
   for (const { record, task } of jobs) {
     if (record?.job.clone) await forgetSubmissions(ground.source.state, record.job.clone);
-    if (task) await cancelTask(ground.landing, task, "setAside");
+    if (task) await cancelTask(ground.landing, task, isQueued(task) ? "unqueued" : "setAside");
     if (record) quietly(() => amend(record, [{ type: "listed", isSetAside: true }]));
   }
   for (const record of [...survey.listed.keys()].flatMap((id) => survey.records.get(id) ?? [])) {

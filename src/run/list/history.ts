@@ -37,11 +37,13 @@ function undoneBy(repository: Repository, message: string): Oid[] {
 
 function markOf(repository: Repository, oid: Oid, data: Uint8Array): MarkedCommit[] {
   if (!SIGNS.some((sign) => asBuffer(data).includes(sign))) return [];
-  const message = commitMessage(parseCommit(data, oid));
+  const commit = parseCommit(data, oid);
+  const message = commitMessage(commit);
   const { parents, time } = parseCommitLinks(data, oid);
   // A merge may repeat the message of the revert that it brings.
   const undoes = parents.length > 1 ? [] : undoneBy(repository, message);
-  return [{ oid, time: time * 1000, jobs: jobsIn(message), undoes }];
+  const change = parents.length > 1 ? null : `${commit.author} ${message.split("\n", 1)[0]}`;
+  return [{ oid, change, time: time * 1000, jobs: jobsIn(message), undoes }];
 }
 
 /** @param known is continued if its tip is still in the history. After a force-push, it is not. */

@@ -80,6 +80,8 @@ export type Action =
   | { do: "adopt" }
   /** Cancel the outdated task if it is open, and store `replaced`. */
   | { do: "replace" }
+  /** Submit a task that was set aside again, as it is. */
+  | { do: "revive" }
   /** Read the task again after a moment. */
   | { do: "linger" }
   /** End the processes of an open start, measure its clone, and store `crashed`. */
@@ -261,6 +263,7 @@ function afterTask(task: Task, facts: Facts): Step {
   }
   const why = whyGivenUp(task);
   if (why === "setAside") return { do: "repair", inNewClone: true };
+  if (why === "unqueued") return { do: "revive" };
   if (why !== null) return giveUp("dismissed", CANCELLED);
   if (task.onBranch === false) return giveUp("undone", "its change was undone", show);
   return giveUp("failed", `it has not landed: ${task.reason ?? state}`, show);

@@ -127,7 +127,7 @@ export const eventSchema = z.discriminatedUnion("type", [
   /** The task is known to be this job's, even if a purge removes its stamp. */
   event("adopted", { task: z.int() }),
   /** The job begins again, and its new task takes the key of this one. */
-  event("replaced", { task: z.int() }),
+  event("replaced", { task: z.int(), hasPatch: z.boolean() }),
   /** The message has gone back to its queue. `isAnswer` is false if a fault has come before the next step. */
   event("released", {
     reason: maybeText,

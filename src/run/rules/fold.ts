@@ -115,6 +115,7 @@ function afterStart(job: Job, digest: string | null): Partial<Job> {
     ...{ ...REOPENED, work: "running", isNewRound: false, news: null, waitsFor: null, digest },
     changes: null,
     isReworded: false,
+    isSetAside: false,
     runs: job.runs + 1,
     hasBegun: job.hasBegun || job.round?.ticket === null,
     repairs: job.repairs + Number(kind === "finding"),
@@ -206,7 +207,13 @@ function changeOf(job: Job, event: Event): Partial<Job> {
     case "adopted":
       return { task: event.task };
     case "replaced":
-      return { ...withClone(job, null), replaces: event.task, task: null, hasBegun: false };
+      return {
+        ...withClone(job, null),
+        replaces: event.task,
+        task: null,
+        hasBegun: false,
+        ...event.hasPatch && { earlier: { clone: null, tree: "" } },
+      };
     case "released": {
       const isPause = ["limit", "login", "interrupted"].includes(job.news?.kind ?? "");
       const isAnswered = event.isAnswer || isPause;

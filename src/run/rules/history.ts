@@ -7,6 +7,8 @@ const commitSchema = z.object({
   oid: text,
   /** In Unix milliseconds. */
   time: z.number(),
+  /** Its author and date, which a cherry-pick keeps, and its title. It is null for a merge. */
+  change: z.nullable(text),
   /** A squashed commit can have the trailers of several jobs. */
   jobs: z.array(z.object({ id: text, stamp: text, digests: z.array(text) })),
   /** The commits that it reverts. */
@@ -29,7 +31,7 @@ export interface JobLanding {
   readonly commit: string;
   readonly time: number;
   readonly digests: readonly string[];
-  /** One of its commits was reverted, and that revert stands. */
+  /** One of its changes was reverted, and has not returned. */
   readonly isUndone: boolean;
 }
 
@@ -55,24 +57,35 @@ function undoneIn(commits: readonly MarkedCommit[]): (commit: MarkedCommit) => b
   return isUndone;
 }
 
+function landingOf(
+  stamp: string,
+  commits: readonly MarkedCommit[],
+  isUndone: (commit: MarkedCommit) => boolean,
+): JobLanding {
+  const jobs = commits.flatMap((commit) => commit.jobs.filter((job) => job.stamp === stamp));
+  const changes = commits.filter(({ change }) => change !== null);
+  // A merge counts only if none of the commits that it brings has the trailers.
+  const counted = changes.length > 0 ? changes : commits;
+  const standing = new Set(counted.filter((one) => !isUndone(one)).map(({ change }) => change));
+  const { oid: commit, time } = commits.at(-1)!;
+  return {
+    id: jobs[0]!.id,
+    stamp,
+    commit,
+    time,
+    digests: [...new Set(jobs.flatMap(({ digests }) => digests))],
+    isUndone: counted.some(({ change }) => !standing.has(change)),
+  };
+}
+
 /** For each id, its newest landing that stands, or else its newest one. */
 export function landingsIn({ commits }: History): Map<string, JobLanding> {
   const isUndone = undoneIn(commits);
-  const byStamp = new Map<string, JobLanding>();
+  const byStamp = new Map<string, MarkedCommit[]>();
   for (const commit of commits.toSorted((a, b) => a.time - b.time)) {
-    for (const { id, stamp, digests } of commit.jobs) {
-      const before = byStamp.get(stamp);
-      byStamp.set(stamp, {
-        id,
-        stamp,
-        commit: commit.oid,
-        time: commit.time,
-        digests: [...new Set([...before?.digests ?? [], ...digests])],
-        isUndone: before?.isUndone || isUndone(commit),
-      });
-    }
+    for (const { stamp } of commit.jobs) byStamp.set(stamp, [...byStamp.get(stamp) ?? [], commit]);
   }
-  const ranked = [...byStamp.values()]
+  const ranked = [...byStamp].map(([stamp, own]) => landingOf(stamp, own, isUndone))
     .sort((a, b) => Number(b.isUndone) - Number(a.isUndone) || a.time - b.time);
   return new Map(ranked.map((landing) => [landing.id, landing]));
 }

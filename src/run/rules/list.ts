@@ -1,7 +1,7 @@
 /** Decides what becomes of each item of a list. No item has a say about another. */
 import type { Ending } from "./events.ts";
 import { CANCELLED, CHANGED, UNDONE } from "./letters.ts";
-import { hasLanded, isOpen, isQueued, type Task, whyGivenUp } from "./task.ts";
+import { hasLanded, isOpen, isQueued, isSetAside, type Task, whyGivenUp } from "./task.ts";
 
 /** `isSame` says whether something was made for the item as it is written now. */
 export interface ItemFacts {
@@ -60,7 +60,7 @@ const CHANGE: Verdict = { do: "hold", kind: "changed", reason: CHANGED };
 /** Its task or its commits decide. Null if it has neither. */
 function byItsWork({ task, landing, message, canBeSentBack }: ItemFacts): Verdict | null {
   const why = task && whyGivenUp(task);
-  if (task !== null && (isOpen(task) || why === "setAside")) {
+  if (task !== null && (isOpen(task) || isSetAside(task))) {
     if (!task.isSame) return CHANGE;
     if (message !== null) return { do: "continue" };
     return task.needs === "approval" ? { do: "skip", kind: "approval" } : { do: "adopt" };
@@ -95,7 +95,9 @@ export function verdictOf(facts: ItemFacts): Verdict {
     return isUnfinished ? { do: "continue" } : { do: "skip", kind: "landed-earlier" };
   }
   if (message?.isRetried) return { do: "continue" };
-  if (letter?.kind === "not-needed" && !letter.isSame) return CHANGE;
+  // Its dead letter is out of date if a person has landed the job since.
+  const wasDone = letter?.kind === "not-needed" || isOnBranch(facts) && letter?.kind !== "changed";
+  if (letter?.isSame === false && wasDone) return CHANGE;
   if (letter !== null && message === null) {
     return letter.isReleased
       ? { do: "retry" }
@@ -109,15 +111,8 @@ export function verdictOf(facts: ItemFacts): Verdict {
   return { do: message.hasStarted ? "continue" : "update" };
 }
 
-/**
- * Whether a job that is set aside gives up its task. Somebody else may have taken the task over.
- * @param place is `unknown` if this machine has no trace of the job
- */
-export function givesUpTask(
-  task: Task,
-  place: "pending" | "running" | "ended" | "unknown",
-): boolean {
-  if (place === "running" || task.claimedBy !== null) return false;
-  if (!isQueued(task)) return task.needs !== null;
-  return place === "pending" || place === "unknown" && task.tickets.length === 1;
+/** Whether a job that is set aside gives up its task. A person may have taken it over, or have to decide about it. */
+export function givesUpTask(task: Task, isPending: boolean): boolean {
+  if (task.claimedBy !== null || task.needs === "approval") return false;
+  return isQueued(task) ? isPending : task.needs !== null;
 }

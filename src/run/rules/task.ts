@@ -19,18 +19,23 @@ export interface Task {
   }[];
 }
 
-/** The reasons with which `run` cancels a task for good. */
+/** The reasons with which `run` cancels a task. */
 export const GIVEN_UP = {
   cancelled: "its job was cancelled",
   pruned: "its job was pruned",
   reworded: "its job's text has changed",
+  // These two return with their item. The second was waiting to land, and needs no repair.
   setAside: "its job is ticked, or has left its list",
+  unqueued: "its job is ticked, or has left its list, before it could land",
 } as const;
 
 /** Null unless `run` has cancelled the task. */
 export const whyGivenUp = ({ ended }: Task): keyof typeof GIVEN_UP | null =>
   (Object.keys(GIVEN_UP) as (keyof typeof GIVEN_UP)[])
     .find((why) => GIVEN_UP[why] === ended?.reason) ?? null;
+
+export const isSetAside = (task: Task): boolean =>
+  whyGivenUp(task) === "setAside" || whyGivenUp(task) === "unqueued";
 
 export const isOpen = (task: Task): boolean =>
   isQueued(task) || task.needs !== null || task.claimedBy !== null;

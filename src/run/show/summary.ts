@@ -63,7 +63,7 @@ function entriesOf(run: Run, all: readonly Entry[]): Entry[] {
     const isOfAList = entry.data
       ? partsOf({ data: entry.data }).item !== null
       : entry.record?.list !== undefined;
-    return options.list && isOfAList ? { ...entry, isSetAside: true } : entry;
+    return { ...entry, isSetAside: options.list !== undefined && isOfAList };
   });
   const order = new Map([...seen.keys()].map((label, index) => [label, index]));
   return [...items, ...rest]

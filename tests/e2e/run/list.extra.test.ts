@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir, write } from "../../helpers/git.ts";
-import { makeAgent, run, runJson } from "../harness/agent.ts";
+import { makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { makeGate } from "../harness/faults.ts";
 import { scenario } from "../harness/scenario.ts";
 import { night } from "./world.ts";
@@ -90,6 +90,40 @@ scenario("a closed issue is no problem, and returns with its task", async () => 
   await runJson(world.ada, ["queue", "failed", "retry", "todo", "issue-1"]);
   assert.equal((await evening(issues({ 1: "Fail" }))).status, 0);
   assert.deepEqual(world.runs(), ["issue-1 job", "issue-1 repair"]);
+});
+
+scenario("a waiting task that is set aside does not land, and returns as it is", async () => {
+  const gate = makeGate();
+  const world = await night("echo done >> $id", {
+    check: `test -e $MARKS/go || { ${gate.shell}; }`,
+  });
+  const list = join(tempDir(), "list");
+  const args = ["run", "todo", "--from", list, "--grace", "0", "--", world.program];
+  writeFileSync(list, issues({ 1: "One" }));
+  const worker = start(world.ada, args);
+  await gate.reached();
+  worker.kill("SIGTERM");
+  await worker.done;
+  writeFileSync(join(world.marks, "go"), "");
+  writeFileSync(list, issues({ 2: "Two" }));
+  assert.equal((await run(world.ada, args)).status, 0);
+  assert.ok(!world.files().includes("issue-1"));
+  writeFileSync(list, issues({ 1: "One" }));
+  assert.equal((await run(world.ada, args)).status, 0);
+  assert.deepEqual([world.show("issue-1"), world.runs().length], ["done", 2]);
+});
+
+scenario("a refused job that is edited and retried gets its work as the patch", async () => {
+  const world = await night(
+    "case $text in *again*) reuse; rm broken ;; *) echo 1 > work; touch broken ;; esac",
+  );
+  await runList(world, issues({ 1: "Try" }), world.ada, "--repairs", "0");
+  await runJson(world.ada, ["queue", "failed", "retry", "todo", "issue-1"]);
+  for (const _night of [1, 2]) {
+    const { status, stdout, stderr } = await runList(world, issues({ 1: "Try again" }));
+    assert.equal(status, 0, stdout + stderr);
+  }
+  assert.deepEqual([world.show("work"), world.runs().length], ["1", 2]);
 });
 
 scenario("a cancelled job stays out of every night until it is retried by name", async () => {
