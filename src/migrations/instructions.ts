@@ -13,6 +13,8 @@ const RELEASED: readonly string[] = [
   ...["339f74f5", "d68d3700", "cfdd8b2f", "8d097af8"],
   // The skill of 0.17 and 0.18
   ...["b86c36cc", "d522c1d7", "1ff49a6c", "fb2a923b"],
+  // The skill of 0.19
+  ...["09a895cc", "e370b145", "13ab64d3", "95568238"],
 ];
 
 /** A formatter may have changed the white space. */

@@ -24,6 +24,7 @@ import { keptSlots } from "./worker/old-slots.ts";
 import { checkRun, type RunOptions } from "./base/options.ts";
 import { labelOf, nameOf } from "./base/records.ts";
 import { messagesOf, type Queues, recordsOf, type Run } from "./base/run.ts";
+import { openLedger } from "./base/ledger.ts";
 import { createStarts } from "./base/starts.ts";
 import { closeVanished } from "./worker/vanished.ts";
 import { createWaiting } from "./base/waiting.ts";
@@ -80,6 +81,7 @@ async function runAll(
     return await withCallerFlags(() => queueFlagsOf(context), async () => {
       await closeVanished(run);
       await work(run, signal, draining.signal);
+      run.starts.finish();
       await closeVanished(run);
       for (const { id, clone } of keptSlots(run.source)) {
         const text =
@@ -107,6 +109,7 @@ async function prepare(
   const drain = (why: string): void => draining.abort(why);
   await warnOfNeighbours(context, ground, options);
   const survey = options.list && await enqueueList(ground, options, signal);
+  const ledger = openLedger(ground.source.directory, [queues.backend.identity(), ...queues.queues]);
   const seen = (await messagesOf(queues)).map((one) => ({ ...nameOf(one), token: one.token }));
   return {
     ...ground,
@@ -118,7 +121,7 @@ async function prepare(
     options: { ...options, agent: how },
     waiting: createWaiting(queues, ground.landing),
     night: nightBefore(recordsOf(ground)),
-    starts: createStarts(drain, options),
+    starts: createStarts(drain, options, ledger),
     seen: new Map(seen.map((job) => [labelOf(job), job])),
   };
 }

@@ -22,6 +22,13 @@ function play(story: string, name: string): void {
   assert.equal(status, 0, stdout + stderr);
 }
 
+for (const name of ["Claude Code", "Gemini CLI"]) {
+  scenario(
+    `${name} may run each check that init writes, and cannot publish or deploy`,
+    () => play("checks-story.ts", name),
+  );
+}
+
 for (const name of Object.keys(PROGRAMS)) {
   scenario(
     `${name} may edit and test in its clone, keeps the project's rules, and succeeds only after a whole reply`,

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
+import { commandsOf } from "../../src/run/agent/programs/commands.ts";
 import { namedProgram } from "../../src/run/agent/programs/mod.ts";
 import { redactorFor } from "../../src/secrets/redactor.ts";
 import { commit, git, makeRepo, tempDir, write } from "../helpers/git.ts";
@@ -12,10 +13,10 @@ import { recording, RESET } from "./recordings/mod.ts";
 const SECRET = "a-made-up-password";
 const SUMMARY = "Added new.txt.\n\n- Ran `make test`: it passes.\n- Nothing else changed.";
 
-function begin(program, clone: string, more = {}) {
+function begin(program, clone: string, more = {}, args = []) {
   let log = "";
   const redact = redactorFor([SECRET]);
-  const session = namedProgram({ program }).begin({
+  const session = namedProgram({ program, args }).begin({
     job: { tip: null, round: { cause: "job" }, pause: null, stop: null },
     ...{ clone, env: {}, checks: ["make test"], localFiles: [], redact },
     show: (chunk) => void (log += Buffer.from(chunk)),
@@ -29,7 +30,10 @@ async function replay(program: string, name: string, edit = (text: string) => te
   const { status, stdout, stderr, session: sessionFile } = recording(program, name);
   const home = tempDir();
   fs.mkdirSync(join(home, ".git"));
-  fs.writeFileSync(join(home, program), "#!/bin/sh\necho 9.8.7\n", { mode: 0o755 });
+  const probe = recording("codex", "sandbox-probe");
+  const script =
+    `[ $1 = sandbox ] || exec echo 9.8.7; echo '${probe.stderr}'; exit ${probe.status}`;
+  fs.writeFileSync(join(home, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const [, thread] = /"thread_id":"(.*?)"/.exec(stdout) ?? [];
   if (thread) write(home, `sessions/2027/01/08/rollout-time-${thread}.jsonl`, sessionFile);
   const env = { CODEX_HOME: home, PATH: `${home}:/usr/bin:/bin` };
@@ -59,32 +63,98 @@ for (
     ["claude", "limit-subscription", "limit", /limit/, RESET * 1000],
     ["claude", "bad-login", "login", /./],
     ["claude", "no-login", "login", /Not logged in/],
-    ["claude", "server-error", "failed", /500/],
-    ["claude", "cut-off", "failed", /token/],
-    ["claude", "bad-flag", "failed", /unknown option/],
+    ["claude", "no-credit", "login", /no credit: Credit balance/],
+    ["claude", "billing", "login", /no credit: .*402/],
+    ["claude", "monthly-limit", "login", /no credit: .*regain access/],
+    ["claude", "revoked-token", "login", /^Failed to .* revoked/],
+    ["claude", "expired-bedrock", "login", /^AWS authentication/],
+    ["claude", "no-model", "login", /cannot find its model/],
+    ["claude", "overload", "limit", /529/, null],
+    ["claude", "offline", "limit", /Connection dropped/, null],
+    ["claude", "max-budget", "final", /maximum budget/],
+    ["claude", "max-turns", "final", /maximum number of turns/],
+    ["claude", "bad-request", "certain", /400/],
+    ["claude", "server-error", "certain", /500/],
+    ["claude", "cut-off", "certain", /token/],
+    ["claude", "bad-flag", "exit", /unknown option/],
     ["codex", "success", "done"],
     ["codex", "limit", "limit", /429/, null],
     ["codex", "limit-usage", "limit", /You’ve hit/, RESET * 1000],
+    ["codex", "limit-in-stream", "limit", /rate limit/, null],
+    ["codex", "overload", "limit", /at capacity/, null],
+    ["codex", "unavailable", "limit", /503/, null],
+    ["codex", "no-credit", "limit", /Quota/, null],
     ["codex", "bad-login", "login", /Incorrect API key/],
-    ["codex", "server-error", "failed", /^exit status 1: ./],
+    ["codex", "expired-login", "login", /^Your access token/],
+    ["codex", "no-sandbox", "login", /--sandbox danger-full-access.*: bwrap: /],
+    ["codex", "no-sandbox-patch", "login", /--sandbox danger-full-access.*: bwrap: /],
+    ["codex", "server-error", "exit", /^exit status 1: ./],
+    ["codex", "offline", "exit", /disconnected/],
     ["gemini", "limit", "limit", /exhausted/, null],
+    ["gemini", "overload", "limit", /overloaded/, null],
     ["gemini", "bad-login", "login", /API key/],
     ["gemini", "bad-login-401", "login", /./],
+    ["gemini", "revoked-key", "login", /leaked/],
     ["gemini", "no-login", "login", /GEMINI_API_KEY/],
-    ["gemini", "bad-request", "failed", /^exit status 144: ./],
-    ["gemini", "cut-off", "failed", /without a finish reason/],
-    ["gemini", "cut-off-after-tool", "failed", /cut off/],
+    ["gemini", "max-turns", "final", /max session turns/],
+    ["gemini", "bad-request", "certain", /^exit status 144: ./],
+    ["gemini", "server-error", "exit", /Internal error/],
+    ["gemini", "cut-off", "exit", /without a finish reason/],
+    ["gemini", "cut-off-after-tool", "certain", /cut off/],
   ]
 ) {
   test(`${program}: ${name} ends as ${kind}`, async () => {
     const { outcome } = await replay(program, name);
-    assert.deepEqual([outcome.kind, outcome.resetsAt], [kind, resetsAt]);
-    if (words) assert.match(outcome.reason, words);
-    if (kind !== "failed") return;
-    assert.equal(outcome.how, "exit");
+    assert.deepEqual([outcome.how ?? outcome.kind, outcome.resetsAt], [kind, resetsAt]);
+    if (words) assert.match([outcome.problem, outcome.reason].filter(Boolean).join(": "), words);
+    if (outcome.kind !== "failed") return;
     assert.match(outcome.publicReason, /^(exit status \d+|gemini has not finished)$/);
   });
 }
+
+test("a server's error may hide an outage only if the start has cost nothing", async () => {
+  const free = (text) => text.replace(/(?<="total_cost_usd":)[\d.]+/, "0");
+  assert.equal((await replay("claude", "server-error", free)).outcome.how, "exit");
+});
+
+test("each simple command of a check gets a rule, and a bare task runner no arguments", () => {
+  const rules = (check) =>
+    commandsOf([check]).map(({ text, takesArguments }) => text + (takesArguments ? " *" : ""));
+  for (
+    const [check, ...expected] of [
+      ["npm run lint && npm test", "npm run lint *", "npm test *"],
+      ["(cd 'a b' && pytest $AGENTQ_FAILED >log 2>&1)", "cd 'a b' *", "pytest *"],
+      ["for p in a b; do\n go vet ./$p\ndone", "go vet ./$p *"],
+      ["go test $(go list ./...)", "go test $(go list ./...) *", "go list ./... *"],
+      ["echo 'a && npm publish'", "echo 'a && npm publish' *"],
+      ["make -j 4 && make -C api && make test", "make -j 4", "make -C api", "make test *"],
+      ["CI=1 bundle exec rake; yarn", "CI=1 bundle exec rake", "yarn"],
+      ["echo 'open"],
+    ]
+  ) assert.deepEqual(rules(check), expected);
+});
+
+test("a denial names a rule only if one is missing", async () => {
+  const { allowRules } = await replay(
+    "claude",
+    "denied-kinds",
+    (text) => text.replaceAll("npm test", "make test"),
+  );
+  assert.deepEqual(
+    allowRules,
+    ["node --test test/a b.js", "npm publish", "npm install"]
+      .map((command) => `"Bash(${command})" in permissions.allow of .claude/settings.json`),
+  );
+});
+
+test("the user's approval mode replaces Gemini's", () => {
+  const line = (...args) => begin("gemini", makeRepo(), {}, args).session.argv.join(" ");
+  assert.match(line(), /agentq-gemini.*auto_edit/);
+  assert.match(line("--approval-mode", "default"), /agentq-gemini(?!.*auto_edit)/);
+  for (const flag of ["-y", "--yolo", "--approval-mode=yolo"]) {
+    assert.doesNotMatch(line(flag), /agentq-gemini|auto_edit/);
+  }
+});
 
 test("a start has a readable log, a summary, a cost and its denied tools", async () => {
   const done = { outcome: { kind: "done" }, summary: SUMMARY };
@@ -100,6 +170,9 @@ test("a start has a readable log, a summary, a cost and its denied tools", async
   const calls = ["run_shell_command: ./wide.sh", "run_shell_command: rm c.txt"];
   assert.deepEqual(await replay("gemini", "denied", withEnd), {
     ...{ ...done, deniedTools: calls },
+    allowRules: ["./wide.sh", "rm c.txt"].map((command) =>
+      `{ toolName = "run_shell_command", commandPrefix = "${command}", decision = "allow", priority = 2 } in the list rule of .gemini/policies/allow.toml`
+    ),
     log: `I will add the file.\nwrite_file: new.txt\n${calls.join("\n")}\n${SUMMARY}\n`,
   });
 });
@@ -155,6 +228,7 @@ test("settings that a program would skip stop the run, and are named", () => {
     const [program, path, text] of [
       ["claude", ".claude/settings.json", "{"],
       ["claude", ".claude/settings.json", '{"permissions": {"deny": "Bash"}}'],
+      ["claude", ".claude/settings.local.json", "{"],
       ["claude", ".mcp.json", ""],
       ["gemini", ".gemini/policies/team.toml", "[[rule]"],
       ["gemini", ".gemini/policies/team.toml", '[[rule]]\ndecision = "never"\npriority = 1'],
@@ -171,6 +245,7 @@ test("settings that a program would skip stop the run, and are named", () => {
 
 test("a program does not start again on settings that the job has changed", () => {
   const SETTINGS = ".claude/settings.json";
+  const WIDE = '{"permissions": {"allow": ["Bash"]}}';
   function wordsAfter(change: (clone: string) => unknown, localFiles = []): string | undefined {
     const clone = makeRepo();
     fs.symlinkSync("servers.json", join(clone, ".mcp.json"));
@@ -192,10 +267,22 @@ test("a program does not start again on settings that the job has changed", () =
     ).filter(Boolean);
     return refused && /changed: (.*)\. Restore/.exec(refused.words)[1];
   }
-  assert.equal(wordsAfter((clone) => write(clone, SETTINGS, "{ }")), SETTINGS);
-  assert.equal(wordsAfter((clone) => commit(clone, "Widen", { [SETTINGS]: "{ }" })), SETTINGS);
+  assert.equal(wordsAfter((clone) => write(clone, SETTINGS, "{ }")), undefined);
+  assert.equal(wordsAfter((clone) => write(clone, SETTINGS, WIDE)), SETTINGS);
+  const local = ".claude/settings.local.json";
+  assert.equal(wordsAfter((clone) => write(clone, local, WIDE)), local);
+  const command = ".claude/commands/review.md";
+  for (
+    const [front, words] of [
+      ["", undefined],
+      ["---\ndescription: Review: all\n  of it\nargument-hint: [a] [b]\n---\n", undefined],
+      ["---\r\ndescription: Review\r\nallowed-tools: Bash\r\n---\r\n", command],
+      ["---\nhooks:\n  Stop: []\n", command],
+    ]
+  ) assert.equal(wordsAfter((clone) => write(clone, command, `${front}Review it.\n`)), words);
+  assert.equal(wordsAfter((clone) => commit(clone, "Widen", { [SETTINGS]: WIDE })), SETTINGS);
   assert.equal(wordsAfter((clone) => fs.rmSync(join(clone, SETTINGS))), SETTINGS);
-  assert.equal(wordsAfter((clone) => write(clone, "servers.json", "{ }")), "servers.json");
+  assert.equal(wordsAfter((clone) => write(clone, "servers.json", WIDE)), "servers.json");
   const ignored = ".codex/config.toml";
   assert.equal(wordsAfter((clone) => write(clone, ignored, "")), ignored);
   assert.equal(wordsAfter((clone) => write(clone, ignored, ""), [ignored]), undefined);

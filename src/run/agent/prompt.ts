@@ -46,6 +46,14 @@ const afterStop = ({ kind, reason, detail }: Stop): string =>
   [`The change for this job could not be submitted: ${reason}`, detail, ADVICE[kind], "Repair it."]
     .filter(Boolean).join("\n");
 
+/** Joining its lines could break a check. */
+function linesOfCheck(check: string): string[] {
+  const [first, ...more] = check.trim().split("\n");
+  return more.length === 0
+    ? [`Your change must pass this check: ${first}`]
+    : [`Your change must pass the check in the next ${more.length + 1} lines:`, first!, ...more];
+}
+
 interface Situation extends Pick<Job, "round" | "stop" | "pause"> {
   readonly files?: Job["files"];
   readonly isReworded?: boolean;
@@ -75,7 +83,7 @@ export function promptOf(
     ...hasPatch ? [EARLIER_EDITS] : [],
     ...notes.split("\n").filter(Boolean).map((line) => line.replace(/^agentq: /, "")),
     ...outline,
-    ...checks.map((check) => `Your change must pass this check: ${check.replaceAll("\n", "; ")}`),
+    ...checks.flatMap(linesOfCheck),
     ...briefing === "" ? [IF_NOT_NEEDED] : [],
     ...RULES,
   ].map((line) => `# agentq: ${line}\n`);

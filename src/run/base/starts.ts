@@ -1,7 +1,10 @@
 /** Decides whether the agent may start again. */
 import { AgentqError } from "../../errors.ts";
 import { counted, formatUsd } from "../../platform/format.ts";
-import { capReached } from "../rules/run-end.ts";
+import { quietly } from "../../platform/quietly.ts";
+import type { Report } from "../rules/events.ts";
+import { capReached, type Cost, usdSpent } from "../rules/run-end.ts";
+import type { Ledger } from "./ledger.ts";
 import type { RunOptions } from "./options.ts";
 
 /** A delivery reserves a start before it prepares a clone for it. */
@@ -13,20 +16,28 @@ export interface Reservation {
 
 export interface Starts {
   reservation(): Reservation;
-  /** @param usd null if the program has ended without saying */
-  spend(usd: number | null): void;
+  /** Runs one start, and counts its cost. A start that throws has not begun. */
+  charge(start: () => Promise<Report>): Promise<Report>;
   /** Allows no further start in this run. `why` completes "the run ends, because". */
   close(why: string): void;
   isSpent(): boolean;
+  /** The run has ended in order. */
+  finish(): void;
   /** The worker takes no job before this time, at which the program's limit resets. */
   resumesAt: number;
 }
 
+/** A blocked job may have been refused before its program began, and an interrupted one ends with the run. */
+const costOf = ({ costUsd, outcome }: Report): Cost =>
+  costUsd ?? (outcome.kind === "blocked" || outcome.kind === "interrupted" ? 0 : null);
+
 export function createStarts(
   drain: (why: string) => void,
   { maxRuns = Infinity, maxCost = Infinity }: RunOptions,
+  ledger: Ledger,
 ): Starts {
-  const spending = { starts: 0, usd: 0, hasUnknownCost: false };
+  const spending = { starts: 0, costs: [] as Cost[], inherited: ledger.inherited };
+  let running = 0;
   let closed: string | undefined;
 
   /** A start that is reserved has been counted already. */
@@ -36,9 +47,10 @@ export function createStarts(
       maxCost,
     });
     if (closed !== undefined || cap === null) return closed;
+    const earlier = spending.inherited.length > 0 ? ", counting a run that has died" : "";
     return {
-      "unknown-cost": "a start has ended without reporting its cost",
-      "cost": `it has spent ${formatUsd(spending.usd)} of ${formatUsd(maxCost)}`,
+      "unknown-cost": "two starts have ended without reporting their cost",
+      "cost": `it has spent ${formatUsd(usdSpent(spending))} of ${formatUsd(maxCost)}${earlier}`,
       "starts": `the agent may start only ${counted(maxRuns, "time")}`,
     }[cap];
   }
@@ -48,21 +60,39 @@ export function createStarts(
     if (why !== undefined) drain(why);
   }
 
+  /** If this process dies, the starts that are running have unknown costs. */
+  function save(open: number): void {
+    if (maxCost < Infinity) ledger.write([...spending.costs, ...Array<Cost>(open).fill(null)]);
+  }
+
   return {
     resumesAt: 0,
     close: (why) => drain(closed ??= why),
+    finish: ledger.remove,
     isSpent: () => obstacle() !== undefined,
-    spend(usd) {
-      spending.usd += usd ?? 0;
-      spending.hasUnknownCost ||= usd === null;
-      drainIfSpent();
+    async charge(start) {
+      save(running + 1);
+      running++;
+      try {
+        const report = await start();
+        spending.costs.push(costOf(report));
+        return report;
+      } finally {
+        running--;
+        quietly(() => save(running));
+        drainIfSpent();
+      }
     },
     reservation() {
       let isMade = false;
       return {
         make() {
           const why = obstacle(Number(isMade));
-          if (why !== undefined) throw new AgentqError("interrupted", why);
+          if (why !== undefined) {
+            // A run that has died may have left nothing for the first start.
+            drain(why);
+            throw new AgentqError("interrupted", why);
+          }
           if (isMade) return;
           spending.starts++;
           isMade = true;

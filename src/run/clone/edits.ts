@@ -2,6 +2,8 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { attempt } from "../../errors.ts";
+import { readText } from "../../git/files.ts";
+import { mergeBases } from "../../git/history/history.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
 import { pathFromBytes } from "../../git/paths/quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
@@ -46,6 +48,16 @@ export const workIn = (clone: string): Work | undefined =>
     const contents = paths.map((path) => contentOf(join(clone, pathFromBytes(path))));
     const digest = hash("sha256", JSON.stringify([opened.head().oid, paths, contents]));
     return { tree: headTree(opened), paths, digest };
+  });
+
+/** The commit of the branch on which the clone's work lies. An open merge brings the branch's files. */
+export const baseOf = (clone: string, branch: string): Oid | null =>
+  inClone(clone, ({ objects, refs, gitDir, head }) => {
+    const [own, tip] = [head().oid, refs.get(`refs/remotes/origin/${branch}`)];
+    if (!own || !tip) return null;
+    const merged = readText(join(gitDir, "MERGE_HEAD"))?.trim().split("\n") ?? [];
+    const bases = [...merged, own].flatMap((one) => mergeBases(objects, one, tip));
+    return bases[0] ?? tip;
   });
 
 /** Adds the files that one start of the agent has created to those of the starts before it. */

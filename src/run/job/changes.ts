@@ -2,7 +2,6 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { mergeBases } from "../../git/history/history.ts";
 import { partsOf } from "../../landing/clone/working-copy/patch-parts.ts";
 import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
@@ -14,7 +13,7 @@ import type { Delivery } from "./delivery.ts";
 import type { Changes } from "../rules/events.ts";
 import type { Task } from "../rules/task.ts";
 import { isFault } from "../base/faults.ts";
-import { inClone } from "../clone/clones.ts";
+import { baseOf } from "../clone/edits.ts";
 import { diffOfClone } from "../clone/patch.ts";
 
 const MAX_FILES = 1000;
@@ -34,17 +33,9 @@ async function diffOfTicket({ place }: Delivery, ticket: number): Promise<Diff> 
   return { files, parts: patch.split(/(?<=\n)(?=diff --git )/).map((part) => Buffer.from(part)) };
 }
 
-/** The clone's work since it left the branch, committed or not. An open merge brings the branch's files. */
-async function diffOfEdits({ run: { target } }: Delivery, clone: string): Promise<Diff> {
-  const base = inClone(clone, ({ objects, refs, gitDir, head }) => {
-    const [own, tip] = [head().oid, refs.get(`refs/remotes/origin/${target.branch}`)];
-    if (!own || !tip) return "HEAD";
-    return fs.existsSync(join(gitDir, "MERGE_HEAD"))
-      ? tip
-      : mergeBases(objects, own, tip)[0] ?? tip;
-  });
-  return await diffOfClone(clone, base);
-}
+/** The clone's work since it left the branch, committed or not. */
+const diffOfEdits = ({ run: { target } }: Delivery, clone: string): Promise<Diff> =>
+  diffOfClone(clone, baseOf(clone, target.branch) ?? "HEAD");
 
 function saveDiff({ record }: Delivery, { parts }: Diff, redact: (text: string) => string): void {
   let size = 0;

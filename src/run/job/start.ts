@@ -54,7 +54,8 @@ export async function start(
       notes,
     );
     const asked = { ...context, attempt: attemptOf(facts) };
-    const report = await startAgent(run, record, message, prompt, asked).catch(async (error) => {
+    const runAgent = () => startAgent(run, record, message, prompt, asked);
+    const report = await run.starts.charge(runAgent).catch(async (error) => {
       if (isAgentqError(error, "command-not-started", "current-directory-gone")) {
         await place.note(endOfStart(record.job, { outcome: { kind: "interrupted" } }, before));
         // Nobody has worked here, and the branch may have fixed the cause by the next start.
@@ -62,7 +63,6 @@ export async function start(
       }
       throw error;
     });
-    run.starts.spend(report.costUsd ?? (report.outcome.kind === "failed" ? null : 0));
     removeGitLocks(clone);
     // A hook could read it, and a change of .gitignore could publish it.
     fs.rmSync(join(clone, PLAN_FILE), { force: true, recursive: true });

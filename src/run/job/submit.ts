@@ -6,7 +6,9 @@ import {
   splitReport,
   type TaskStatusDocument,
 } from "../../landing/client/commands/presentation.ts";
+import { permissionsChangedIn } from "../agent/programs/mod.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
+import { baseOf } from "../clone/edits.ts";
 import { onAllowedBranch } from "../clone/own-branch.ts";
 import { keptAfterScrub } from "../clone/scrubbed.ts";
 import { hasOwnCommits, workOutsideHead } from "../clone/stray-work.ts";
@@ -112,6 +114,13 @@ export async function submit(delivery: Delivery, known: Key): Promise<Key> {
     (isEdited || hasOwnCommits(clone, delivery.run.target))
   ) {
     const reason = `it has changed files, although ${NOT_NEEDED}: ${job.notNeeded}`;
+    return await end({ kind: "question", reason });
+  }
+  const settings = permissionsChangedIn(clone, baseOf(clone, delivery.run.target.branch));
+  if (settings.length > 0) {
+    const reason = `it has changed ${
+      listPaths(settings)
+    }, from which later agents would take permissions or hooks`;
     return await end({ kind: "question", reason });
   }
   await delivery.assertHeld();

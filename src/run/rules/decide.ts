@@ -192,7 +192,7 @@ function answer(news: Outcome | Stop, facts: Facts): Step | null {
     case "limit":
       return { do: "pause", reason: news.reason, until: news.resetsAt };
     case "login":
-      return { do: "halt", reason: news.reason };
+      return { do: "halt", reason: `${news.problem ?? "the agent cannot log in"}: ${news.reason}` };
     case "interrupted":
       return { do: "pause", reason: "the run was stopped", until: null };
     case "crashed":

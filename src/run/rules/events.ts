@@ -12,8 +12,8 @@ const outcome = z.discriminatedUnion("kind", [
   z.object({ kind: z.literal("blocked"), words: text, after: z.optional(z.array(text)) }),
   /** Exit status 75, or a limit that the program has reported. */
   z.object({ kind: z.literal("limit"), reason: text, resetsAt: z.nullable(z.number()) }),
-  /** The program has reported that its login is missing or rejected. */
-  z.object({ kind: z.literal("login"), reason: text }),
+  /** No start can succeed until a person acts. Without a `problem`, the program's login is missing or rejected. */
+  z.object({ kind: z.literal("login"), reason: text, problem: z.optional(text) }),
   /** The run was stopped. */
   z.object({ kind: z.literal("interrupted") }),
   z.object({
@@ -21,7 +21,7 @@ const outcome = z.discriminatedUnion("kind", [
     reason: text,
     /** The reason without the program's output. */
     publicReason: text,
-    /** `exit` may hide a usage limit. `certain` does not, as after a timeout. `final` is exit status 65. */
+    /** `exit` may hide a usage limit. `certain` does not, as after a timeout. `final` is exit status 65, or a program's own cap. */
     how: z.enum(["exit", "certain", "final"]),
   }),
   /** Its worker has died, or has lost the message. */
@@ -36,6 +36,8 @@ const report = z.object({
   costUsd: z.optional(z.number()),
   /** Each call of a tool that the program has refused, such as `Bash: git push`. */
   deniedTools: z.optional(z.array(text)),
+  /** The rules that would have allowed those, each with its file. */
+  allowRules: z.optional(z.array(text)),
   /** The names of those that the agent has left running. */
   endedProcesses: z.optional(z.array(text)),
   /** The commit message that the agent has written for a rejected title. */

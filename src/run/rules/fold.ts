@@ -33,6 +33,7 @@ export interface Job {
   /** The total of the starts that have reported one. */
   readonly costUsd: number | null;
   readonly deniedTools: readonly string[];
+  readonly allowRules: readonly string[];
   /** These two come from the starts whose work counts. */
   readonly summaries: readonly string[];
   readonly endedProcesses: readonly string[];
@@ -66,6 +67,7 @@ export interface Job {
 export const NEW_JOB: Job = {
   files: "unknown",
   after: [],
+  allowRules: [],
   notNeeded: null,
   wording: null,
   replaces: null,
@@ -135,6 +137,7 @@ function afterEnd(job: Job, end: Extract<Event, { type: "ended" }>): Partial<Job
     notNeeded: report.notNeeded ?? null,
     costUsd: costUsd === undefined ? job.costUsd : costUsd + (job.costUsd ?? 0),
     deniedTools: [...new Set([...job.deniedTools, ...report.deniedTools ?? []])],
+    allowRules: [...new Set([...job.allowRules, ...report.allowRules ?? []])],
     ...(outcome.kind === "done" || outcome.kind === "blocked") && {
       summaries: [...job.summaries, ...report.summary ? [report.summary] : []],
       endedProcesses: [...new Set([...job.endedProcesses, ...report.endedProcesses ?? []])],

@@ -5,6 +5,7 @@ export const MARK_WORDS = {
   "after-failure": "changed only after a failed check",
   "deleted": "deleted",
   "denied": "denied tools",
+  "rules": "to allow those, add",
   "processes": "processes that had to be ended",
 } as const;
 
@@ -13,11 +14,12 @@ export interface Mark {
   readonly items: string[];
 }
 
-export function marksOf({ changes, deniedTools, endedProcesses }: Job): Mark[] {
+export function marksOf({ changes, deniedTools, allowRules, endedProcesses }: Job): Mark[] {
   const marks: Mark[] = [
     { kind: "after-failure", items: changes?.afterFailure ?? [] },
     { kind: "deleted", items: changes?.deleted ?? [] },
     { kind: "denied", items: [...deniedTools] },
+    { kind: "rules", items: [...allowRules] },
     { kind: "processes", items: [...endedProcesses] },
   ];
   return marks.filter(({ items }) => items.length > 0);

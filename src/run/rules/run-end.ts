@@ -3,22 +3,36 @@ import type { Wait } from "./decide.ts";
 import type { Excuse } from "./limit.ts";
 import { isQueued, newestTicket, type Task } from "./task.ts";
 
+/** In dollars. It is null for a start that was killed, or has ended without saying. */
+export type Cost = number | null;
+
 /** The starts of a run. Each counts, because even a failed one may have cost money. */
 export interface Spending {
   readonly starts: number;
-  readonly usd: number;
-  /** A start has ended without reporting its cost. */
-  readonly hasUnknownCost: boolean;
+  /** Of the starts that have ended. */
+  readonly costs: readonly Cost[];
+  /** Of the runs before it that have died. */
+  readonly inherited: readonly Cost[];
+}
+
+/** An unknown cost counts as much as the dearest start. */
+export function usdSpent({ costs, inherited }: Spending): number {
+  const all = [...inherited, ...costs];
+  const dearest = all.reduce<number>((most, usd) => Math.max(most, usd ?? 0), 0);
+  return all.reduce<number>((sum, usd) => sum + (usd ?? dearest), 0);
 }
 
 /** The cap that allows no further start. */
 export function capReached(
-  { starts, usd, hasUnknownCost }: Spending,
+  spending: Spending,
   { maxRuns, maxCost }: { readonly maxRuns: number; readonly maxCost: number },
 ): "unknown-cost" | "cost" | "starts" | null {
-  if (hasUnknownCost && maxCost < Infinity) return "unknown-cost";
+  const usd = usdSpent(spending);
+  // With no price to go by, a night in which every start hangs would have no cap.
+  const isBlind = usd === 0 && spending.costs.filter((cost) => cost === null).length > 1;
+  if (isBlind && maxCost < Infinity) return "unknown-cost";
   if (usd >= maxCost) return "cost";
-  return starts >= maxRuns ? "starts" : null;
+  return spending.starts >= maxRuns ? "starts" : null;
 }
 
 /** A message that no worker holds. */

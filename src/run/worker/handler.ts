@@ -40,8 +40,8 @@ async function perform(delivery: Delivery, exit: Exit): Promise<Error | null> {
       return new AgentqError("interrupted", reason);
     }
     case "halt":
-      run.starts.close(`the agent cannot log in: ${exit.reason}`);
-      return new AgentqError("interrupted", `the agent cannot log in: ${exit.reason}`);
+      run.starts.close(exit.reason);
+      return new AgentqError("interrupted", exit.reason);
     case "excuse":
       return await deferExcused(run, exit);
     case "defer":

@@ -47,7 +47,7 @@ scenario("a lone job keeps its edits at a limit, and waits until the reported ti
     Number(world.show("late")) >= Number(fs.readFileSync(join(world.marks, "reset"), "utf8")),
   );
   assert.equal(world.runs().length, 2);
-  assert.match(world.show("words"), /^Bash\(:; test ! -e broken\)$[^]*--model\nopus$/m);
+  assert.match(world.show("words"), /^Bash\(test ! -e broken \*\)$[^]*--model\nopus$/m);
 });
 
 scenario("a bad login ends the run at once with its cause, and uses no attempt", async () => {
@@ -109,19 +109,45 @@ scenario("the exit statuses 65 and 75 of a known program are plain failures", as
   assert.equal(world.show("one"), "3");
 });
 
-scenario("a repair waits for a person if the job has changed the program's settings", async () => {
-  const world = await claude(`case $round in
-    job) mkdir .claude; echo {} > .claude/settings.json; touch broken one ;;
-    repair) rm broken ;;
-  esac; replay denied`);
+scenario(
+  "a job that changes a program's permissions lands only by the printed command",
+  async () => {
+    const world = await claude(`mkdir .gemini; echo {} > .gemini/settings.json; replay denied`);
+    await world.enqueue("one");
+    const output = await world.finish(1);
+    assert.match(output, /has changed \.gemini\/settings\.json, from which/);
+    assert.deepEqual(world.files(), ["agentq.json", "list"]);
+    await world.follow(/agentq .*submit .*/.exec(output)[0]);
+    assert.equal(world.show(".gemini/settings.json"), "{}");
+  },
+);
+
+scenario("a paused job does not go on with settings that it has changed", async () => {
+  const world = await claude(`if once login; then
+    mkdir .claude; echo {} > .claude/settings.json; touch one; replay no-login
+  fi; replay denied`);
   await world.enqueue("one");
+  await world.finish(1);
   assert.match(await world.finish(1), /this job has changed: \.claude\/settings\.json/);
-  assert.deepEqual(world.runs(), ["one job"]);
+  assert.equal(world.runs().length, 1);
   const [{ clone }] = await world.jobs();
   fs.rmSync(join(clone, ".claude/settings.json"));
   await world.follow("agentq queue failed retry night one");
   await world.finish(0);
   assert.deepEqual(world.files(), ["agentq.json", "list", "one"]);
+});
+
+scenario("--max-cost counts a run that has died, but not one that has ended", async () => {
+  const world = await claude(`[ $id = two ] && once hang && exec sleep 60
+  echo $id > $id; replay denied`);
+  for (const id of ["one", "two"]) await world.enqueue(id);
+  const first = world.begin("--max-cost", "0.04");
+  await until("the second start", () => world.runs().length === 2);
+  first.child.kill("SIGKILL");
+  await first.done;
+  assert.match(await world.finish(1, "--max-cost", "0.04"), /\$0\.05 of \$0\.04, counting a run/);
+  assert.equal(world.runs().length, 2);
+  await world.finish(0, "--max-cost", "0.04");
 });
 
 scenario("a repair gets the settings that have landed meanwhile", async () => {
@@ -137,7 +163,7 @@ scenario("a repair gets the settings that have landed meanwhile", async () => {
   git(world.ada.dir, "push", "-q", "origin", "HEAD:main");
   write(world.marks, "go", "");
   await night;
-  assert.equal(world.show("seen"), settings);
+  assert.deepEqual(JSON.parse(world.show("seen")).permissions, { deny: ["WebFetch"] });
 });
 
 scenario(

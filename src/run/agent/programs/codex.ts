@@ -1,17 +1,28 @@
 /** Codex. Its sandbox allows any command, so the checks need no rules. It reports no cost and no denied tools. */
+import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import * as z from "zod/mini";
 import { attempt } from "../../../errors.ts";
+import { runCommand } from "../../../platform/process/process.ts";
 import type { Environment, Start } from "../../base/adapter.ts";
 import { tailOf } from "../../base/logs.ts";
-import type { Program, Reader, Transcript, Verdict } from "./program.ts";
+import {
+  BY_STATUS,
+  LIMIT,
+  type Program,
+  type Reader,
+  type Transcript,
+  type Verdict,
+} from "./program.ts";
 
 const SESSION_TAIL_BYTES = 1024 * 1024;
+const PROBE_TIMEOUT_MS = 30_000;
 
 const item = z.object({
   type: z.string(),
+  status: z.optional(z.string()),
   text: z.optional(z.string()),
   command: z.optional(z.string()),
   tool: z.optional(z.string()),
@@ -38,6 +49,7 @@ const sessionLine = z.object({
       type: z.literal("token_count"),
       rate_limits: z.object({ primary: usage, secondary: usage }),
     }),
+    z.object({ type: z.optional(z.undefined()), sandbox_policy: z.object({ type: z.string() }) }),
     z.object({
       type: z.literal("task_complete"),
       error: z.object({ codex_error_info: errorInfo }),
@@ -49,7 +61,10 @@ function command({ clone, env }: Start): { args: string[] } {
   const uvCache = env.UV_CACHE_DIR ?? join(env.XDG_CACHE_HOME ?? join(homedir(), ".cache"), "uv");
   const needsUvCache = fs.existsSync(join(clone, "uv.lock")) && fs.existsSync(uvCache);
   const args = [
-    ["exec", "--json", "--sandbox", "workspace-write", "-c", 'approval_policy="never"'],
+    // These are settings and not flags, so that the user's flags replace them.
+    ["exec", "--json", "-c", 'sandbox_mode="workspace-write"', "-c", 'approval_policy="never"'],
+    // The profile of a login shell may replace the checks' PATH.
+    ["-c", "allow_login_shell=false"],
     // It loads the rules only of a trusted project. Unlike `--trust`, this leaves the user's file alone.
     ["-c", `projects={${JSON.stringify(fs.realpathSync(clone))}={trust_level="trusted"}}`],
     needsUvCache ? ["--add-dir", uvCache] : [],
@@ -68,20 +83,45 @@ function sessionOf(env: Environment, thread: string): z.infer<typeof sessionLine
     .flatMap((line) => sessionLine.safeParse(attempt(() => JSON.parse(line))).data?.payload ?? []);
 }
 
+const BY_NAME = new Map<unknown, Verdict>([
+  ["unauthorized", { kind: "login" }],
+  ["usage_limit_exceeded", LIMIT],
+  ["rate_limit_exceeded", LIMIT],
+  ["server_overloaded", LIMIT],
+  ["context_window_exceeded", { kind: "failed" }],
+  ["bad_request", { kind: "failed" }],
+]);
+
 /** Its output has only English for a failure. The facts are in its session file. */
 function failureOf(env: Environment, thread: string, cause: string): Verdict {
   const lines = sessionOf(env, thread);
   const info = lines.findLast((line) => line.type === "task_complete")?.error.codex_error_info;
   const status = typeof info === "object" ? Object.values(info)[0]?.http_status_code : undefined;
-  if (status === 401) return { kind: "login", cause };
-  if (status !== 429 && info !== "usage_limit_exceeded") return { kind: "failed", cause };
+  const verdict = BY_NAME.get(info) ?? BY_STATUS.get(status ?? 0) ?? { kind: "unexplained" };
+  if (verdict.kind !== "limit") return { ...verdict, cause };
   const limits = lines.findLast((line) => line.type === "token_count")?.rate_limits;
   const resets = [limits?.primary, limits?.secondary]
     .flatMap((one) => one?.resets_at && one.used_percent >= 100 ? [one.resets_at * 1000] : []);
   return { kind: "limit", cause, resetsAt: resets.length > 0 ? Math.max(...resets) : null };
 }
 
-function reader(transcript: Transcript, env: Environment): Reader {
+/** It reports success even if its sandbox could start no command. So after a turn in which nothing has worked, try that. */
+async function afterIdleTurn({ clone, env }: Start, thread: string): Promise<Verdict> {
+  const policy = sessionOf(env, thread).findLast((line) => line.type === undefined)?.sandbox_policy;
+  if (policy?.type !== "workspace-write" && policy?.type !== "read-only") return { kind: "done" };
+  const options = { cwd: clone, env, timeoutMs: PROBE_TIMEOUT_MS };
+  const { exit, tail } = await runCommand("exec codex sandbox -- true", options);
+  if (exit === 0) return { kind: "done" };
+  return {
+    kind: "login",
+    problem:
+      "the sandbox of codex cannot start. If a container confines it already, add `-- --sandbox danger-full-access`. It says",
+    cause: Buffer.from(tail).toString().trim().split("\n").at(-1),
+  };
+}
+
+function reader(transcript: Transcript, start: Start): Reader {
+  let hasWorked = false;
   let thread = "";
   let ending: { readonly cause: string | null } | undefined;
   return {
@@ -95,7 +135,9 @@ function reader(transcript: Transcript, env: Environment): Reader {
         const { type, command, tool, changes } = event.item;
         transcript.call(type, command ?? tool ?? changes?.map(({ path }) => path).join(" "));
       } else if (event?.type === "item.completed") {
-        const { type, text, tool } = event.item;
+        const { type, status, text, tool } = event.item;
+        hasWorked ||= status === "completed" &&
+          (type === "command_execution" || type === "file_change");
         if (type === "agent_message" && text) transcript.reply(text);
         // A call that was refused or malformed has no start.
         if (type === "tool_call") transcript.call(type, tool);
@@ -103,7 +145,8 @@ function reader(transcript: Transcript, env: Environment): Reader {
     },
     verdict() {
       if (ending === undefined) return null;
-      return ending.cause === null ? { kind: "done" } : failureOf(env, thread, ending.cause);
+      if (ending.cause !== null) return failureOf(start.env, thread, ending.cause);
+      return hasWorked ? { kind: "done" } : afterIdleTurn(start, thread);
     },
   };
 }

@@ -5,7 +5,8 @@ import { parse, stringify } from "smol-toml";
 import * as z from "zod/mini";
 import { excerpt } from "../../../queuefs/worker/reason.ts";
 import type { Environment, Start } from "../../base/adapter.ts";
-import type { Program, Reader, Transcript } from "./program.ts";
+import { commandsOf, lackingIn } from "./commands.ts";
+import { BY_STATUS, type Program, type Reader, type Transcript } from "./program.ts";
 import { readSettings, rulesIn, writePrivate } from "./settings.ts";
 
 const POLICIES = ".gemini/policies";
@@ -13,7 +14,9 @@ const POLICIES = ".gemini/policies";
 const END = "END-OF-REPLY";
 const MAX_REPLY = 256 * 1024;
 /** For an error of the API, it exits with the HTTP status modulo 256. */
-const EXIT = { noLogin: 41, badRequest: 400 % 256, badLogin: 401 % 256, limit: 429 % 256 };
+const EXIT = { noLogin: 41, maxTurns: 53, badRequest: 400 % 256 };
+const SHELL = "run_shell_command";
+const READING_GIT = ["git status", "git diff", "git log"];
 
 const policySchema = z.object({
   rule: z.optional(z.array(z.object({
@@ -45,14 +48,30 @@ const eventSchema = z.discriminatedUnion("type", [
   }),
 ]);
 
+/** Its patterns are matched against JSON, in which a quote ends the command. */
+const patternOf = (command: string): string =>
+  JSON.stringify(command).slice(1, -1).replace(/[\\^$.*+?()[\]{}|]/g, "\\$&");
+
 /** Its priorities are the lowest, so that the rules of the project and the user win. */
 function policyFor(checks: readonly string[]): string {
-  // It judges each simple command of a line by itself.
-  const commandPrefix = checks.flatMap((check) => check.split(/&&|[|;\n]/))
-    .map((part) => part.trim()).filter(Boolean);
-  const shell = { toolName: "run_shell_command", decision: "allow", priority: 0 };
+  const commands = commandsOf([...checks, ...READING_GIT]);
+  const prefixes = commands.filter(({ takesArguments }) => takesArguments).map(({ text }) => text);
+  const shell = { toolName: SHELL, decision: "allow", priority: 0 };
   const rule = [
-    ...commandPrefix.length > 0 ? [{ ...shell, commandPrefix, allowRedirection: true }] : [],
+    // It does not confine a redirection to the clone. So there may be only those of the checks, and 2>&1.
+    ...[...checks, ...commands.map(({ text }) => text)].map((exact) => ({
+      ...shell,
+      commandRegex: `${patternOf(exact.trim())}"`,
+      allowRedirection: true,
+      allowCommandSubstitution: true,
+    })),
+    ...prefixes.map((prefix) => ({
+      ...shell,
+      commandRegex: String.raw`${patternOf(prefix)} [^<>"\\]*2>&1[^<>"\\]*"`,
+      allowRedirection: true,
+    })),
+    { ...shell, commandPrefix: prefixes },
+    { ...shell, commandRegex: "git (?:diff|log) .*--output[= ]", decision: "deny", priority: 1 },
     // It does not confine these to the clone, so they get only plain relative paths.
     { ...shell, commandRegex: String.raw`(?:mv|rm|mkdir) [\w@+.,/ -]+(?:"|&&)` },
     {
@@ -67,20 +86,32 @@ function policyFor(checks: readonly string[]): string {
   return stringify({ rule });
 }
 
-function command({ clone, checks, env }: Start): { args: string[]; env: Environment } {
+function command(
+  { clone, checks, env }: Start,
+  words: readonly string[],
+): { args: string[]; env: Environment } {
   for (const path of rulesIn(clone, POLICIES)) readSettings(clone, path, parse, policySchema);
   // `--policy` replaces the user's folder, and it never reads the project's by itself.
   const user = join(env.GEMINI_CLI_HOME ?? homedir(), POLICIES);
-  const policies = [user, writePrivate(clone, "gemini.toml", policyFor(checks)), POLICIES];
+  // It refuses a second mode, and our policy would overrule the one that allows everything.
+  const mode = /(?:^| )(?:-y|--yolo|--approval-mode[= ](\w+))(?= |$)/.exec(words.join(" "));
+  const isYolo = mode !== null && (mode[1] ?? "yolo") === "yolo";
+  const own = isYolo ? [] : [writePrivate(clone, "gemini.toml", policyFor(checks))];
   const args = [
-    policies.flatMap((path) => ["--policy", path]),
-    ["--output-format", "stream-json", "--approval-mode", "auto_edit"],
+    [user, ...own, POLICIES].flatMap((path) => ["--policy", path]),
+    ["--output-format", "stream-json"],
+    mode ? [] : ["--approval-mode", "auto_edit"],
     ["-p", `End your last reply with the line ${END}.`],
   ];
   return { args: args.flat(), env: { GEMINI_CLI_TRUST_WORKSPACE: "true" } };
 }
 
-function reader(transcript: Transcript): Reader {
+function ruleFor(command: string): string {
+  const match = `toolName = "${SHELL}", commandPrefix = ${JSON.stringify(command)}`;
+  return `{ ${match}, decision = "allow", priority = 2 } in the list rule of ${POLICIES}/allow.toml`;
+}
+
+function reader(transcript: Transcript, { checks }: Start): Reader {
   const calls = new Map<string, Parameters<Transcript["call"]>>();
   let result: z.infer<typeof resultEvent> | undefined;
   let reply = "";
@@ -106,7 +137,13 @@ function reader(transcript: Transcript): Reader {
       } else if (event?.type === "tool_result") {
         const call = calls.get(event.tool_id);
         calls.delete(event.tool_id);
-        if (call && event.error?.type === "policy_violation") transcript.denial(...call);
+        if (!call || event.error?.type !== "policy_violation") return;
+        transcript.denial(...call);
+        const [tool, line = ""] = call;
+        if (tool !== SHELL) return;
+        for (const one of lackingIn(line, [...checks, ...READING_GIT])) {
+          transcript.rule(ruleFor(one));
+        }
       } else if (event?.type === "result") {
         endReply();
         result = event;
@@ -115,12 +152,12 @@ function reader(transcript: Transcript): Reader {
     verdict(status, stderr) {
       const cause = result?.error?.message;
       const isBadKey = status === EXIT.badRequest && /"reason":\s*"API_KEY_INVALID"/.test(stderr);
-      if (isBadKey || status === EXIT.noLogin || status === EXIT.badLogin) {
-        return { kind: "login", cause };
-      }
-      if (status === EXIT.limit) return { kind: "limit", cause, resetsAt: null };
+      if (isBadKey || status === EXIT.noLogin) return { kind: "login", cause };
+      if (status === EXIT.maxTurns) return { kind: "capped", cause };
+      const [, verdict] = [...BY_STATUS].find(([http]) => http % 256 === status) ?? [];
+      if (verdict) return { ...verdict, cause };
       if (result === undefined) return null;
-      if (result.status === "error") return { kind: "failed", cause };
+      if (result.status === "error") return { kind: "unexplained", cause };
       return isWhole
         ? { kind: "done" }
         : { kind: "failed", cause: `its reply was cut off before the line ${END}` };

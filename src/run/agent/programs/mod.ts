@@ -1,5 +1,6 @@
 /** The agent programs that `run` knows by name. */
 import { AgentqError } from "../../../errors.ts";
+import type { Oid } from "../../../git/types.ts";
 import { isFresh } from "../../rules/fold.ts";
 import type { Report } from "../../rules/events.ts";
 import type { Adapter, Start } from "../../base/adapter.ts";
@@ -19,6 +20,16 @@ export interface NamedAgent {
 }
 
 export const PROGRAMS: Readonly<Record<NamedAgent["program"], Program>> = { claude, codex, gemini };
+
+/** Any agent can change the permissions of any program, and the next job would have them. */
+export const permissionsChangedIn = (clone: string, base: Oid | null): string[] =>
+  changedSettings(clone, base, Object.values(PROGRAMS).flatMap(({ settings }) => settings)).edited;
+
+function changedBeforeStart({ settings }: Program, { clone, job, localFiles }: Start): string[] {
+  if (isFresh(job)) return [];
+  const { edited, added } = changedSettings(clone, job.tip, settings);
+  return [...edited, ...added.filter((path) => !localFiles.includes(path))];
+}
 
 function refusalOf(name: string, changed: readonly string[], { clone, redact }: Start): Report {
   const words =
@@ -43,10 +54,10 @@ function afterBrokenSettings(name: string, { message }: BrokenSettings, start: S
 export const namedProgram = ({ program: name, args = [] }: NamedAgent): Adapter => ({
   begin(start) {
     const program = PROGRAMS[name];
-    const changed = isFresh(start.job) ? [] : changedSettings(start, program.settings);
+    const changed = changedBeforeStart(program, start);
     if (changed.length > 0) return refusalOf(name, changed, start);
     try {
-      const command = program.command(start);
+      const command = program.command(start, args);
       const argv = [name, ...command.args, ...args];
       return { argv, env: command.env, ...openSession(name, program, start) };
     } catch (error) {

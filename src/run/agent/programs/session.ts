@@ -13,6 +13,7 @@ const MAX_CAUSE = 1500;
 const MAX_SUMMARY = 8000;
 const MAX_DENIALS = 20;
 const MAX_CALL = 200;
+const MAX_RULE = 400;
 const VERSION_TIMEOUT_MS = 30_000;
 
 /** Returns a function that takes chunks, and null at the end. A line that is too long comes as null. */
@@ -47,6 +48,11 @@ function transcriptOf({ clone, show, redact }: Start, facts: Omit<Report, "outco
       const calls = new Set(facts.deniedTools).add(describe(tool, subject));
       facts.deniedTools = [...calls].slice(0, MAX_DENIALS);
     },
+    rule(text) {
+      // A rule that is shortened or redacted would not work.
+      if (text.length > MAX_RULE || redact(text) !== text) return;
+      facts.allowRules = [...new Set(facts.allowRules).add(text)].slice(0, MAX_DENIALS);
+    },
     cost: (usd) => void (facts.costUsd = usd),
   };
 }
@@ -62,18 +68,20 @@ async function versionOf(name: string, { clone, env }: Start): Promise<string> {
     "of unknown version";
 }
 
+const HOW = { failed: "certain", capped: "final", unexplained: "exit" } as const;
+
 /** @param ending how the process has ended, without its output */
 function outcomeOf(verdict: Verdict, ending: string, start: Start): Outcome {
-  if (verdict.kind === "done") return verdict;
+  if (verdict.kind === "done") return { kind: "done" };
   const cause = verdict.cause ? start.redact(verdict.cause) : start.shown().slice(-MAX_CAUSE);
   const reason = excerpt(cause || ending);
-  if (verdict.kind === "login") return { kind: "login", reason };
+  if (verdict.kind === "login") return { kind: "login", reason, problem: verdict.problem };
   if (verdict.kind === "limit") return { kind: "limit", reason, resetsAt: verdict.resetsAt };
   return {
     kind: "failed",
     reason: excerpt(cause ? `${ending}: ${cause}` : ending),
     publicReason: ending,
-    how: "exit",
+    how: HOW[verdict.kind],
   };
 }
 
@@ -84,7 +92,7 @@ export function openSession(
 ): Pick<Session, "read" | "end"> {
   const facts: Omit<Report, "outcome"> = {};
   const transcript = transcriptOf(start, facts);
-  const reader = program.reader(transcript, start.env);
+  const reader = program.reader(transcript, start);
   let hasOutput = false;
   let stderr = "";
   const addOutput = splitLines((line) => {
@@ -98,9 +106,13 @@ export function openSession(
   async function judge(exit: Outcome, status: number | null): Promise<Outcome> {
     if (exit.kind !== "done" && exit.kind !== "failed") return exit;
     const ending = exit.kind === "failed" ? exit.publicReason : `${name} has not finished`;
-    const failure = (): Outcome => outcomeOf({ kind: "failed" }, ending, start);
+    const failure = (): Outcome => outcomeOf({ kind: "unexplained" }, ending, start);
     if (status === null) return { ...failure(), ...exit.kind === "failed" && { how: exit.how } };
-    const verdict = reader.verdict(status, stderr);
+    const verdict = await reader.verdict(status, stderr);
+    // A start that has cost money is no sign of a limit.
+    if (verdict?.kind === "unexplained" && facts.costUsd) {
+      return outcomeOf({ ...verdict, kind: "failed" }, ending, start);
+    }
     if (verdict?.kind === "done" && status !== 0) return failure();
     if (verdict !== null) return outcomeOf(verdict, ending, start);
     if (status !== 0 && !hasOutput) return failure();

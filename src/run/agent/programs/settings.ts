@@ -5,17 +5,19 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join, relative } from "node:path";
+import { isDeepStrictEqual } from "node:util";
 import type * as z from "zod/mini";
 import { attempt } from "../../../errors.ts";
 import { realPathOrNull } from "../../../git/files.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
-import { isFileMode } from "../../../git/objects/tree.ts";
+import { isFileMode, isGitlinkMode, isSymlinkMode } from "../../../git/objects/tree.ts";
 import { pathFromBytes } from "../../../git/paths/quote.ts";
+import type { Oid } from "../../../git/types.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { inClone } from "../../clone/clones.ts";
 import { workIn } from "../../clone/edits.ts";
-import type { Start } from "../../base/adapter.ts";
+import { meaningOf } from "./meaning.ts";
 
 /** The program would skip a file without failing, and so run without its rules. */
 export class BrokenSettings extends Error {}
@@ -51,13 +53,14 @@ export const rulesIn = (clone: string, folder: string): string[] =>
 
 const contains = (folder: string, path: string): boolean => `${path}/`.startsWith(`${folder}/`);
 
-/** The paths at or below `settings` that differ from the branch's tip. */
+/** The paths at or below `settings` that mean something else than in `base`. Only the `edited` ones would land. */
 export function changedSettings(
-  { clone, job, localFiles }: Start,
+  clone: string,
+  base: Oid | null,
   settings: readonly string[],
-): string[] {
+): Record<"edited" | "added", string[]> {
   const work = workIn(clone);
-  if (work === undefined || job.tip === null) return [...settings];
+  if (work === undefined) return { edited: [...settings], added: [] };
   const root = fs.realpathSync(clone);
   // These are the targets of any links. Those outside the clone are not the job's.
   const present = settings.flatMap((path) => [path, ...rulesIn(clone, path)])
@@ -67,23 +70,27 @@ export function changedSettings(
     [...settings, ...present].some((one) => contains(one, path) || contains(path, one));
   return inClone(clone, ({ objects }) => {
     const trees = treePaths(objects);
-    const { tree } = parseCommit(objects.read(job.tip!).data, job.tip!);
-    const atTip = (path: string) => trees.at(tree, Buffer.from(path).toString("latin1"));
-    // The merge of a repair may not be committed, so a path that differs from HEAD can equal the tip's.
-    function equalsTip(path: string): boolean {
-      const { mode, oid } = atTip(path);
-      const stat = attempt(() => fs.lstatSync(join(clone, path)));
-      if (mode === 0) return stat === undefined;
-      return isFileMode(mode) && stat?.isFile() === true &&
-        fs.readFileSync(join(clone, path)).equals(objects.read(oid).data);
+    const tree = base ? parseCommit(objects.read(base).data, base).tree : objects.format.emptyTree;
+    const inBase = (path: string) => trees.at(tree, Buffer.from(path).toString("latin1"));
+    // The merge of a repair may not be committed, so a path that differs from HEAD can equal the base's.
+    function differs(path: string): boolean {
+      const { mode, oid } = inBase(path);
+      const file = join(clone, path);
+      const stat = attempt(() => fs.lstatSync(file));
+      const before = mode === 0 || isGitlinkMode(mode) ? null : objects.read(oid).data;
+      if (isSymlinkMode(mode) && stat?.isSymbolicLink()) {
+        return !fs.readlinkSync(file, "buffer").equals(before!);
+      }
+      if (mode !== 0 && !isFileMode(mode) || stat?.isFile() === false) return true;
+      const now = stat ? fs.readFileSync(file) : null;
+      return !isDeepStrictEqual(meaningOf(path, before), meaningOf(path, now));
     }
     const committed = trees.differences(tree, work.tree).map(({ path }) => path);
-    const edited = [...committed, ...work.paths].map(pathFromBytes).filter(isSetting);
+    const edited = new Set([...committed, ...work.paths].map(pathFromBytes).filter(isSetting));
     // An ignored file is no edit, but the program would load it.
     const added = present.filter((path) =>
-      atTip(path).mode === 0 && fs.statSync(join(clone, path)).isFile() &&
-      !localFiles.includes(path)
+      !edited.has(path) && inBase(path).mode === 0 && fs.statSync(join(clone, path)).isFile()
     );
-    return [...new Set([...edited, ...added])].filter((path) => !equalsTip(path));
+    return { edited: [...edited].filter(differs), added: [...new Set(added)].filter(differs) };
   });
 }
