@@ -80,7 +80,7 @@ for (const [index, command] of running.entries()) assert.match(results[index], /
 assert.ok(!fs.existsSync(join(home, "outside")));
 
 // The printed rule allows its command, and no other.
-assert.equal(rules.length, 2);
+assert.doesNotMatch(rules.join(), /npm test|cargo/);
 const [, rule, path] = /^(.*) in .* of (\S+)$/.exec(rules[0]);
 publish({
   [path]: name === "Claude Code" ? `{"permissions": {"allow": [${rule}]}}` : `rule = [${rule}]`,
