@@ -46,6 +46,13 @@ scenario("a job lands once its agent has undone the edit", async () => {
   assert.match(world.show("agentq.json"), /broken/);
 });
 
+scenario("a job that only reformats the file lands", async () => {
+  const world = await night(`${WITH_GIT}; sed -i 's/^{/{\\t/' agentq.json`);
+  await world.enqueue("a");
+  await world.run();
+  assert.match(world.show("agentq.json"), /^\{\t/);
+});
+
 scenario("where review covers the file, the task waits for approval instead", async () => {
   const world = await night(WEAKEN, { settings: { review: ["*.json"] } });
   await world.enqueue("a");

@@ -1,5 +1,6 @@
 /** Nobody watches a job of `run`, and a change of the settings could turn the checks off for all later ones. */
-import { AgentqError, orElse } from "../../../../errors.ts";
+import { parse, type ParseError } from "jsonc-parser";
+import { AgentqError, attempt, orElse } from "../../../../errors.ts";
 import { mergeBases } from "../../../../git/history/history.ts";
 import { parseCommit } from "../../../../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../../../../git/types.ts";
@@ -21,11 +22,23 @@ export async function objectionToJobsSettings(
   );
 }
 
+/** It is the same for files that differ only in white space and comments. An unreadable file stands for itself. */
+function valueOf(objects: ObjectReader, oid: Oid): string {
+  const errors: ParseError[] = [];
+  const value = attempt(() => {
+    const text = new TextDecoder().decode(objects.read(oid).data);
+    return JSON.stringify(parse(text, errors, { allowTrailingComma: true }));
+  });
+  return value === undefined || errors.length > 0 ? oid : value;
+}
+
 /** The file is unchanged if it is the branch's, either now or where the candidate leaves the branch. */
 function changesSettings(admission: Admission, candidate: Oid): boolean {
   const { objects } = admission.context.repository();
-  const settingsAt = (commit: Oid): Oid | undefined =>
-    branchConfigEntry(objects, parseCommit(objects.read(commit).data, commit).tree)?.oid;
+  function settingsAt(commit: Oid): string | undefined {
+    const entry = branchConfigEntry(objects, parseCommit(objects.read(commit).data, commit).tree);
+    return entry?.file ? valueOf(objects, entry.oid) : entry?.oid;
+  }
   const proposed = settingsAt(candidate);
   const upstream = upstreamOf(admission);
   if (upstream === null) return proposed !== undefined;
