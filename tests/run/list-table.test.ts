@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openRepository } from "../../src/git/repository/repository.ts";
-import { matches, wordingOf } from "../../src/run/base/wording.ts";
+import { matches, wordingOf, wordingsBeforeRemark } from "../../src/run/base/wording.ts";
 import { historyAt } from "../../src/run/list/history.ts";
 import { landingsIn, NO_HISTORY } from "../../src/run/rules/history.ts";
 import { verdictOf } from "../../src/run/rules/list.ts";
@@ -72,6 +72,16 @@ test("ticks, spaces and the marks of a title are no change of text", () => {
   const digest = wordingOf("Fix __init__\n\n- [ ] a\n1. [ ] b");
   assert.equal(wordingOf("Fix init\n\nAs written: Fix __init__\n\n- [x]  a\n1. [X] b\n"), digest);
   assert.notEqual(wordingOf("Fix __init__\n\n- [ ] a\n1. [ ] b\n- [ ] c"), digest);
+});
+
+test("a remark below an item is no change of text, but a box is", () => {
+  const wasOnce = (text) => wordingsBeforeRemark(text).includes(wordingOf("A\n\n- [ ] b"));
+  const texts = [
+    "A\n\n- [x] b\nIt went well.",
+    "A\n\n- [x] b\n- [ ] c\nSoon.",
+    "A\n\nNew\n- [ ] b",
+  ];
+  assert.deepEqual(texts.map(wasOnce), [true, false, false]);
 });
 
 test("a landing that has recorded only its title has an unchanged text", () => {

@@ -6,7 +6,7 @@ import { groupBy } from "../../platform/group-by.ts";
 import type { DeadLetter } from "../../queuefs/contract.ts";
 import { titleOfText } from "../base/job-text.ts";
 import { logPathOf } from "../base/logs.ts";
-import type { ListItem } from "../base/options.ts";
+import type { ListItem, RunOptions } from "../base/options.ts";
 import { isTaskOfText } from "../base/ownership.ts";
 import { type JobRecord, nameOf } from "../base/records.ts";
 import {
@@ -17,7 +17,14 @@ import {
   messagesOf,
   recordsOf,
 } from "../base/run.ts";
-import { digestsOf, matches, partsOf, type Wording, wordingOf } from "../base/wording.ts";
+import {
+  digestsOf,
+  matches,
+  partsOf,
+  type Wording,
+  wordingOf,
+  wordingsBeforeRemark,
+} from "../base/wording.ts";
 import { type History, type JobLanding, landingsIn } from "../rules/history.ts";
 import { kindOfLetter, parentIn } from "../rules/letters.ts";
 import { isLandedAsWritten, type ItemFacts, verdictOf } from "../rules/list.ts";
@@ -68,13 +75,27 @@ async function readSources(
   };
 }
 
-type Item = ListItem & Wording & { readonly wording: string };
+interface Item extends ListItem, Wording {
+  readonly wording: string;
+  /** Its owner may write a remark below it once it has landed. In an issue, such text asks for more. */
+  readonly takesRemarks: boolean;
+}
 
-function itemOf(item: ListItem): Item {
+const isLandingOf = ({ digests }: JobLanding, item: Item): boolean =>
+  matches(digests, item) ||
+  item.takesRemarks && wordingsBeforeRemark(item.text).some((one) => digests.includes(one));
+
+function itemOf(item: ListItem, takesRemarks: boolean): Item {
   const titleOf = (text: string): string =>
     titleOfText(item.id, new TextEncoder().encode(text)) ?? "";
   const plainTitle = item.plainTitle && titleOf(item.plainTitle);
-  return { ...item, title: titleOf(item.text), plainTitle, wording: wordingOf(item.text) };
+  return {
+    ...item,
+    title: titleOf(item.text),
+    plainTitle,
+    takesRemarks,
+    wording: wordingOf(item.text),
+  };
 }
 
 /** Its agent may have got a later text than the message has. */
@@ -104,7 +125,7 @@ async function workFacts(
   item: Item,
 ): Promise<Pick<ItemFacts, "task" | "landing">> {
   const [task, found] = [sources.tasks.get(item.id), sources.landings.get(item.id)];
-  const landing = found && { isUndone: found.isUndone, isSame: matches(found.digests, item) };
+  const landing = found && { isUndone: found.isUndone, isSame: isLandingOf(found, item) };
   if (task === undefined) return { task: null, landing: landing ?? null };
   const isSame = landing && task.landed !== null
     ? landing.isSame
@@ -114,12 +135,12 @@ async function workFacts(
 
 export async function surveyList(
   ground: Ground,
-  list: readonly ListItem[],
+  list: NonNullable<RunOptions["list"]>,
   signal: AbortSignal,
 ): Promise<Survey> {
   const sources = await readSources(ground, new Set(list.map(({ id }) => id)), signal);
   const { messages, letters, records, tasks, landings } = sources;
-  const items = list.map(itemOf);
+  const items = list.map((item) => itemOf(item, typeof list.source?.text === "string"));
   const work = new Map<string, Pick<ItemFacts, "task" | "landing">>();
   for (const item of items) work.set(item.id, await workFacts(ground, sources, item));
   const isOutOfTheWay = (id: string): boolean =>
