@@ -16,7 +16,7 @@ import { withContext } from "./base/source.ts";
 import { enqueueList } from "./list/enqueue.ts";
 import { warnOfNeighbours } from "./list/neighbours.ts";
 import type { RunDocument } from "./rules/document.ts";
-import { summarize } from "./show/summary.ts";
+import { announce, summarize } from "./show/summary.ts";
 import { groundOf } from "./worker/ground.ts";
 import { createHandler } from "./worker/handler.ts";
 import { nightBefore } from "./job/limits.ts";
@@ -80,6 +80,7 @@ async function runAll(
     const run = await prepare(context, { backend, queues }, agent, { ...options, state }, draining);
     return await withCallerFlags(() => queueFlagsOf(context), async () => {
       await closeVanished(run);
+      await announce(run);
       await work(run, signal, draining.signal);
       run.starts.finish();
       await closeVanished(run);

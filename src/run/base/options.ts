@@ -14,7 +14,7 @@ import type { CommandHandlerOptions } from "../../queuefs/command-handler.ts";
 import type { WorkerOptions } from "../../queuefs/worker.ts";
 import type { Client } from "../../landing/client/commands/mod.ts";
 import type { ListSource } from "../rules/list-source.ts";
-import type { RunDocument } from "../rules/document.ts";
+import type { JobReport, RunDocument } from "../rules/document.ts";
 
 /**
  * `list`: a job of the list was added or skipped. `step`: a job has reached a new step. `end`: the worker has let go of it. `output`: redacted lines of its agent.
@@ -60,8 +60,13 @@ export interface RunOptions extends Settings {
   readonly signal?: AbortSignal | undefined;
   readonly graceMs?: number | undefined;
   readonly onProgress?: ((event: RunEvent) => void) | undefined;
-  /** Receives the document before its jobs count as reported. If it throws, the next run reports them again. */
-  readonly onResult?: ((document: RunDocument) => unknown) | undefined;
+  /** Receives each job at the start, and again whenever this process has changed it. The night is then this run. */
+  readonly onJob?: ((job: JobReport) => void) | undefined;
+  /**
+   * Receives the document before its jobs count as reported. If it throws, the next run reports them again.
+   * `others` are the further jobs that `runStatus` lists.
+   */
+  readonly onResult?: ((document: RunDocument, others: JobReport[]) => unknown) | undefined;
 }
 
 // The worker, the handler and the client validate the parts that they get.
@@ -88,6 +93,7 @@ const runOptions = z.strictObject({
   agent: part,
   checks: part,
   failOnDeadLetters: z.optional(z.boolean()),
+  onJob: callback(),
   onResult: callback(),
   graceMs: z.optional(z.number().check(z.gte(0))),
 });

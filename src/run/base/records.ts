@@ -157,6 +157,7 @@ export function holdRecord(
   place: { readonly directory: string; readonly backend: QueueBackend; readonly target: Target },
   delivery: Delivery & { readonly queue: string },
   inherited: () => unknown[],
+  onUpdate: (record: JobRecord) => void,
 ): HeldRecord {
   const { directory, backend, target } = place;
   const { lease, token = randomBytes(16).toString("hex") } = delivery;
@@ -176,6 +177,7 @@ export function holdRecord(
       const now = { ...change, events: [...held.events, ...added] };
       write({ ...held, ...now });
       Object.assign(held, now, { job: fold(added, held.job) });
+      onUpdate(held);
     },
   };
   write(held);

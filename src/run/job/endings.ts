@@ -6,9 +6,10 @@ import { cleanUp } from "../clone/cleanup.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { workBeyondTask } from "../clone/stray-work.ts";
 import { type Closing, endingAfter } from "../rules/ending.ts";
-import type { Task } from "../rules/task.ts";
+import { newestTicket, type Task } from "../rules/task.ts";
 import { isDeadLetter } from "../rules/view.ts";
 import type { Delivery } from "./delivery.ts";
+import { noteRefusal } from "./refusal.ts";
 import { withdraw } from "../clone/withdrawal.ts";
 
 async function leftOutOf({ record, place }: Delivery, task: Task): Promise<string[]> {
@@ -37,6 +38,10 @@ export async function close(delivery: Delivery, closing: Closing): Promise<Error
   });
   // A dead letter's repair must not keep others from the task.
   if (isDeadLetter(ending) && task !== null && job.round !== null) await delivery.renewClaim(0);
+  if (ending.kind === "failed" && task?.needs === "repair" && job.failure === null) {
+    const ticket = newestTicket(task)!;
+    await noteRefusal(delivery, (await run.landing.use((client) => client.show(ticket))).result);
+  }
   if (closing.do !== "cancel") await noteChanges(delivery, task);
   await place.note({ type: "closed", ending });
   if (closing.do === "cancel") return null;

@@ -13,6 +13,7 @@ import type { Round } from "../rules/events.ts";
 import { isInConflict, isOpen, isSetAside, newestTicket } from "../rules/task.ts";
 import type { CheckOptions } from "../base/options.ts";
 import type { Delivery, Key } from "./delivery.ts";
+import { noteRefusal } from "./refusal.ts";
 import { cancelTask, REASONS } from "../clone/withdrawal.ts";
 
 function landerOptions({ run }: Delivery): Omit<CheckOptions, "verifyCmd" | "verifyTimeout"> {
@@ -90,6 +91,7 @@ export async function repair(
   const { result } = await place.use((client) => client.show(task.ticket));
   const reopened = await reopen(delivery, task);
   if (reopened === null) return;
+  await noteRefusal(delivery, result);
   const request = task.ended?.reason?.startsWith(CHANGES_REQUESTED) ? task.ended.reason : null;
   const cause = isInConflict(task) ? "conflict" : "refusal";
   await open(delivery, cause, task, afterRefusal(reopened, result, request));

@@ -53,6 +53,12 @@ export const jobReport = z.object({
   newFiles: z.array(z.string()),
   /** The total that the agent's program has reported, in US dollars. */
   costUsd: z.nullable(z.number()),
+  /** It belongs to the latest night. Eight hours without a start or an ending separate two nights. */
+  isRecent: z.boolean(),
+  /** The part of `costUsd` that it has spent in that night. */
+  nightCostUsd: z.nullable(z.number()),
+  /** The last lines of the refusal that it has not repaired, with the check's command. */
+  failure: z.nullable(z.string()),
   /** What it has changed on the branch, or would. It is known once the job has ended on this host. */
   changes: z.nullable(z.omit(changesSchema, { deleted: true, afterFailure: true })),
   /** What deserves a look: paths, denied calls of tools, or the names of processes. */

@@ -143,6 +143,8 @@ export const eventSchema = z.discriminatedUnion("type", [
   event("worded", { digest: text, isChange: z.boolean() }),
   /** Its item is ticked or has left its list, or is back. */
   event("listed", { isSetAside: z.boolean() }),
+  /** Why its newest ticket was refused, in a few lines. */
+  event("refused", { failure: text }),
   event("measured", { changes: changesSchema }),
   event("closed", { ending }),
   event("retried", { retries: z.int(), ticket: maybeInt, hasNote: z.boolean() }),

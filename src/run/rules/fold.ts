@@ -38,6 +38,8 @@ export interface Job {
   readonly summaries: readonly string[];
   readonly endedProcesses: readonly string[];
   readonly changes: Changes | null;
+  /** The last lines of the refusal that it has not repaired yet. */
+  readonly failure: string | null;
   readonly runs: number;
   readonly repairs: number;
   readonly deaths: number;
@@ -70,6 +72,7 @@ export const NEW_JOB: Job = {
   allowRules: [],
   notNeeded: null,
   wording: null,
+  failure: null,
   replaces: null,
   isReworded: false,
   isSetAside: false,
@@ -205,7 +208,14 @@ function changeOf(job: Job, event: Event): Partial<Job> {
     case "submitted": {
       // An agent that has failed may have gone on editing after its own submit.
       const editsFrom = job.isSound ? null : job.editsFrom;
-      return { work: "submitted", round: null, news: null, editsFrom, earlier: null };
+      return {
+        work: "submitted",
+        round: null,
+        news: null,
+        editsFrom,
+        earlier: null,
+        failure: null,
+      };
     }
     case "adopted":
       return { task: event.task };
@@ -215,6 +225,7 @@ function changeOf(job: Job, event: Event): Partial<Job> {
         replaces: event.task,
         task: null,
         hasBegun: false,
+        failure: null,
         ...event.hasPatch && { earlier: { clone: null, tree: "" } },
       };
     case "released": {
@@ -241,6 +252,8 @@ function changeOf(job: Job, event: Event): Partial<Job> {
       return { wording: event.digest, ...event.isChange && afterRewording(job) };
     case "listed":
       return { isSetAside: event.isSetAside };
+    case "refused":
+      return { failure: event.failure };
     case "measured":
       return { changes: event.changes };
     case "closed":

@@ -9,7 +9,7 @@ import { isOwn } from "../rules/owner.ts";
 import type { Ending } from "../rules/events.ts";
 import { parentIn } from "../rules/letters.ts";
 import type { Place } from "../rules/view.ts";
-import { type JobName, type JobRecord, keyOf, nameOf } from "../base/records.ts";
+import { isUnanswered, type JobName, type JobRecord, keyOf, nameOf } from "../base/records.ts";
 import { lettersOf, type Listed, messagesOf, type Queues } from "../base/run.ts";
 
 export interface Entry extends JobName {
@@ -31,9 +31,17 @@ export interface Entry extends JobName {
 /** The clocks of the machines that record a task may differ. */
 const SKEW_MS = 3600_000;
 
-export function placeInProcessing(record: JobRecord | undefined): Place {
+function placeInProcessing(record: JobRecord | undefined): Place {
   if (!record?.lease) return "elsewhere";
   return record.job.clone !== null && isFree(record.job.clone) ? "abandoned" : "here";
+}
+
+/** Where the record alone says that its job is. */
+export function recordedPlace(record: JobRecord): Place {
+  const { ending, retry, endedAt } = record.job;
+  if (ending === null) return record.lease === null ? "pending" : placeInProcessing(record);
+  if (!isUnanswered(record)) return "gone";
+  return { reason: ending.reason ?? "", retries: retry?.retries ?? 0, failedAt: endedAt };
 }
 
 export const entryOf = (record: JobRecord, place: Place): Entry => {

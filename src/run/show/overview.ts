@@ -13,25 +13,14 @@ import { logPathOf } from "../base/logs.ts";
 import { MARK } from "../clone/processes.ts";
 import { directoryOf, sourceOf } from "../base/source.ts";
 import { defaultStore } from "../base/stores.ts";
-import { NEW_JOB } from "../rules/fold.ts";
 import { STATE_WORDS } from "../rules/state-words.ts";
-import { type Place, viewOf } from "../rules/view.ts";
-import { isUnanswered, type JobRecord, recordsIn } from "../base/records.ts";
-import { type Entry, entryOf, hasEnded, listJobs, placeInProcessing } from "./listing.ts";
+import { startOfNight } from "./night.ts";
+import { type JobRecord, recordsIn } from "../base/records.ts";
+import { type Entry, entryOf, hasEnded, listJobs, recordedPlace } from "./listing.ts";
 import { byUrgency } from "../rules/marks.ts";
 import { reportsOf } from "./report.ts";
 import { needsPerson, type ShownJob } from "./shown-job.ts";
 import { addTasksOfTargets } from "./status.ts";
-
-/** A pause of this length, in which no job was under way, separates two nights. */
-const DAY_MS = 8 * 3600_000;
-
-function recordedPlace(record: JobRecord): Place {
-  const { ending, retry, endedAt } = record.job;
-  if (ending === null) return record.lease === null ? "pending" : placeInProcessing(record);
-  if (!isUnanswered(record)) return "gone";
-  return { reason: ending.reason ?? "", retries: retry?.retries ?? 0, failedAt: endedAt };
-}
 
 /** Only the backend knows of a retry, a prune or a cancel. If it cannot be read, the records stand. */
 async function entriesOf(
@@ -54,14 +43,6 @@ async function entriesOf(
   }
 }
 
-/** When the latest night began. */
-function startOfNight(records: readonly JobRecord[]): number {
-  const times = records.flatMap(({ events }) => events)
-    .filter(({ type }) => type === "started" || type === "closed").map(({ at }) => at)
-    .sort((a, b) => b - a);
-  return times.find((time, index) => time - (times[index + 1] ?? -Infinity) > DAY_MS) ?? 0;
-}
-
 const isHeldUp = ({ place, record }: Entry): boolean =>
   place === "pending" && Boolean(record?.job.waitsFor) &&
   ["failed", "limit", "login"].includes(record!.job.lastEnd?.report.outcome.kind ?? "");
@@ -77,10 +58,10 @@ function shownJobsOf(
   context: Context,
   backend: string | false,
   entries: readonly Entry[],
-  isRecent: (entry: Entry) => boolean,
+  night: number,
 ): ShownJob[] {
   const where = (backend ? ` --backend ${shellWord(backend)}` : "") + stateOption(context);
-  return reportsOf(entries).map((report, index) => {
+  return reportsOf(entries, { night }).map((report, index) => {
     const entry = entries[index]!;
     const { id, queue, state, isDone, isSetAside, waitsFor } = report;
     const isSettled = isDone || isSetAside || state === "removed" || waitsFor !== null;
@@ -88,7 +69,6 @@ function shownJobsOf(
       ...report,
       hasFailed: entry.record !== undefined && typeof entry.place === "object" && !isSettled,
       isHeldUp: isHeldUp(entry) && !isSetAside,
-      isRecent: isRecent(entry),
       readDiff: () => entry.record ? readText(logPathOf(entry.record, "diff")) : null,
       where,
       // Such an id would be read as a flag.
@@ -123,9 +103,7 @@ export async function jobsOf(
   }
   const source = sourceOf(context);
   const records = recordsIn([directoryOf(source, null), directoryOf(source, branch)]);
-  const since = startOfNight(records);
-  const isRecent = (entry: Entry): boolean =>
-    !hasEnded(entry) || (entry.record?.job.endedAt ?? entry.letter?.failedAt ?? since) >= since;
+  const night = startOfNight(records.map((record) => entryOf(record, "gone")));
   const isProblem = (entry: Entry): boolean =>
     isHeldUp(entry) || Boolean(entry.record && typeof entry.place === "object");
   const queues = [];
@@ -142,13 +120,13 @@ export async function jobsOf(
   const { repo, remote, namespace, signal, stateDirectory: state } = context;
   const ended = queues.flatMap(({ shown }) => shown.filter(hasEnded));
   await addTasksOfTargets({ repo, remote, namespace, branch, state, signal }, ended);
-  const jobs = queues.flatMap(({ named, shown }) => shownJobsOf(context, named, shown, isRecent))
+  const jobs = queues.flatMap(({ named, shown }) => shownJobsOf(context, named, shown, night))
     .sort(byUrgency);
   const nights = queues.filter(({ entries }) => entries.some(({ place }) => place === "here"))
     .map(({ queue, entries }) => {
       const states = groupBy(
-        entries.filter(isRecent),
-        (one) => viewOf(one.record?.job ?? NEW_JOB, one.place, one.task).state,
+        reportsOf(entries, { night }).filter(({ isRecent, isSetAside }) => isRecent && !isSetAside),
+        ({ state }) => state,
       );
       return {
         queue,

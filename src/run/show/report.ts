@@ -6,10 +6,22 @@ import { titleOfText } from "../base/job-text.ts";
 import { NEW_JOB } from "../rules/fold.ts";
 import { viewOf, viewOfEnding } from "../rules/view.ts";
 import type { Entry } from "./listing.ts";
+import { costSince, startOfNight } from "./night.ts";
 import { marksOf } from "../rules/marks.ts";
 import type { JobReport, RunDocument } from "../rules/document.ts";
 
-function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: number): JobReport {
+interface Times {
+  /** A landing before this time counts as an earlier one. */
+  readonly since: number;
+  /** When the latest night began. */
+  readonly night: number;
+}
+
+function reportOf(
+  entry: Entry,
+  newest: ReadonlyMap<string, Entry>,
+  { since, night }: Times,
+): JobReport {
   const { id, queue, place, record, letter, task } = entry;
   const job = record?.job ?? NEW_JOB;
   const view = entry.ending ? viewOfEnding(entry.ending, since) : viewOf(job, place, task, since);
@@ -21,6 +33,8 @@ function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: numbe
   const output = log === undefined ? null : lastWordsIn(log);
   const { fileCount = 0, added = 0, removed = 0, files = [] } = job.changes ?? {};
   const isRunning = place === "here" && job.work === "running";
+  const endedAt = outcome === "unfinished" ? null : job.endedAt ?? letter?.failedAt ?? landedAt;
+  const isFromElsewhere = record === undefined && outcome === "landed-earlier";
   return {
     ...{ id, queue, state, outcome, stage, reason, landedAt, task: number, blocked: words },
     isDone: view.isDone,
@@ -34,7 +48,10 @@ function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: numbe
     clone: job.clone ?? job.earlier?.clone ?? null,
     failed: letter?.failedId ?? null,
     startedAt: record?.startedAt ?? null,
-    endedAt: outcome === "unfinished" ? null : job.endedAt ?? letter?.failedAt ?? landedAt,
+    endedAt,
+    isRecent: (endedAt ?? night) >= night && !isFromElsewhere,
+    nightCostUsd: costSince(entry, night),
+    failure: view.isDone ? null : job.failure,
     runs: job.runs,
     newFiles: [...job.newFiles],
     costUsd: job.costUsd,
@@ -50,10 +67,12 @@ function reportOf(entry: Entry, newest: ReadonlyMap<string, Entry>, since: numbe
   };
 }
 
-/** @param since a landing before this time counts as an earlier one */
-export function reportsOf(entries: readonly Entry[], since = 0): JobReport[] {
+export function reportsOf(
+  entries: readonly Entry[],
+  { since = 0, night = startOfNight(entries) }: Partial<Times> = {},
+): JobReport[] {
   const newest = new Map(entries.map((entry) => [entry.id, entry]));
-  return entries.map((entry) => reportOf(entry, newest, since));
+  return entries.map((entry) => reportOf(entry, newest, { since, night }));
 }
 
 export const documentOf = (jobs: JobReport[]): RunDocument => ({

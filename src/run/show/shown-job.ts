@@ -6,8 +6,6 @@ export interface ShownJob extends JobReport {
   readonly hasFailed: boolean;
   /** It waits for another try, because its agent has failed, as at a usage limit. */
   readonly isHeldUp: boolean;
-  /** It belongs to the latest night. */
-  readonly isRecent: boolean;
   /** The flags that name its backend. */
   readonly where: string;
   /** It shows the job, with its next step. */

@@ -12,6 +12,7 @@ import { withContext } from "../base/source.ts";
 import { withLanding } from "../base/landing.ts";
 import { recordsOfQueues } from "../base/records.ts";
 import { addTasks, type Entry, listJobs } from "./listing.ts";
+import { startOfNight } from "./night.ts";
 import { documentOf, reportsOf } from "./report.ts";
 import type { RunDocument } from "../rules/document.ts";
 
@@ -88,5 +89,5 @@ export async function runStatus(
     settings,
     entries.filter(({ place }) => place !== "pending" && place !== "here"),
   );
-  return documentOf(reportsOf(entries));
+  return documentOf(reportsOf(entries, { night: startOfNight(all) }));
 }

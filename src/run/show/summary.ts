@@ -3,13 +3,22 @@ import { groupBy } from "../../platform/group-by.ts";
 import { quietly } from "../../platform/quietly.ts";
 import { hasLanded } from "../rules/task.ts";
 import { isLanded } from "../rules/view.ts";
-import { amend, keyOf, labelOf } from "../base/records.ts";
+import { amend, type JobRecord, keyOf, labelOf } from "../base/records.ts";
 import { type Listed, recordsOf, type Run } from "../base/run.ts";
 import { jobsIn } from "../base/ownership.ts";
 import { matches, partsOf } from "../base/wording.ts";
 import { endingOfItem } from "../list/enqueue.ts";
 import { CHANGED } from "../rules/letters.ts";
-import { addTasks, type Entry, hasEnded, hasVanished, listJobs } from "./listing.ts";
+import {
+  addTasks,
+  type Entry,
+  entryOf,
+  hasEnded,
+  hasVanished,
+  listJobs,
+  recordedPlace,
+} from "./listing.ts";
+import { startOfNight } from "./night.ts";
 import { documentOf, reportsOf } from "./report.ts";
 import type { RunDocument } from "../rules/document.ts";
 
@@ -82,6 +91,26 @@ function asWritten(entry: Entry): Entry {
   return isSame ? entry : { ...entry, ending: { kind: "changed", reason: CHANGED, command: null } };
 }
 
+/** Gives `onJob` the run's jobs as they are before it takes any. */
+export async function announce(run: Run): Promise<void> {
+  const { onJob } = run.options;
+  if (onJob === undefined) return;
+  const entries = entriesOf(run, await listJobs(run, recordsOf(run)));
+  for (const job of reportsOf(entries, { since: run.beganAt, night: run.beganAt })) onJob(job);
+}
+
+/** Gives `onJob` a job whose record has changed. It reads neither the backend nor the origin. */
+export function announceChange({ options, listed, beganAt }: Run, record: JobRecord): void {
+  if (options.onJob === undefined) return;
+  const item = listed.get(record.id);
+  const place = record.job.ending === null && record.lease !== null
+    ? "here"
+    : recordedPlace(record);
+  const isSetAside = options.list !== undefined && record.list !== undefined && item === undefined;
+  const entry = { ...entryOf(record, place), listed: item, isSetAside };
+  options.onJob(reportsOf([entry], { since: beganAt, night: beganAt })[0]!);
+}
+
 export async function summarize(run: Run): Promise<RunDocument> {
   const { beganAt, options } = run;
   const all = await listJobs(run, recordsOf(run));
@@ -98,10 +127,11 @@ export async function summarize(run: Run): Promise<RunDocument> {
   await addTasks(run.landing, unsure, since).catch((error) => {
     if (unsure.some(hasVanished)) throw error;
   });
-  const document = documentOf(reportsOf(entries.map(asWritten), beganAt));
-  await options.onResult?.(document);
-
+  const times = { since: beganAt, night: startOfNight(all) };
+  const document = documentOf(reportsOf(entries.map(asWritten), times));
   const named = new Set(entries.map(keyOf));
+  await options.onResult?.(document, reportsOf(all.filter((one) => !named.has(keyOf(one))), times));
+
   for (const entry of all.filter(hasEnded)) {
     const { id, queue, record } = entry;
     if (!record?.job.ending || record.job.isReported) continue;

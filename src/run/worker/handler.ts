@@ -15,6 +15,7 @@ import { awaitedId, type Exit, giveUp } from "../rules/decide.ts";
 import { dropsClone } from "../rules/ending.ts";
 import { answerFault, NO_FAULTS } from "../rules/run-end.ts";
 import { isOutage } from "../base/faults.ts";
+import { announceChange } from "../show/summary.ts";
 import { deferExcused } from "../job/limits.ts";
 import { eventsInSlots, takeOverSlot } from "./old-slots.ts";
 import { type HeldRecord, holdRecord, type JobName, labelOf, nameOf } from "../base/records.ts";
@@ -72,6 +73,7 @@ async function attempt(run: Run, message: Message, context: HandlerContext): Pro
     { directory: source.directory, backend, target },
     { ...message, queue: context.queue! },
     () => eventsInSlots(source, message.id, digestOf(message.data)),
+    (changed) => announceChange(run, changed),
   );
   takeOverSlot(source, record);
   const delivery = openDelivery(run, record, message, context);

@@ -1,0 +1,24 @@
+/** Records why a job's ticket was refused, so that no display needs the origin for it. */
+import { splitReport } from "../../landing/client/commands/presentation.ts";
+import type { ResultDocument } from "../../landing/client/commands/schemas.ts";
+import type { Delivery } from "./delivery.ts";
+
+const MAX_LINES = 4;
+const MAX_LINE = 300;
+
+/** A check's output ends with the line that names its command. Any other report begins with its cause. */
+function failureOf(result: ResultDocument): string {
+  const lines = splitReport(result).body.split("\n").filter((line) => line.trim() !== "");
+  const command = result.verify?.cmd.trim().split("\n", 1)[0];
+  const end = command ? lines.findLastIndex((line) => line.includes(command)) + 1 : 0;
+  const kept = end > 0 ? lines.slice(0, end).slice(-MAX_LINES) : lines.slice(0, MAX_LINES);
+  return kept.map((line) => line.slice(0, MAX_LINE).toWellFormed()).join("\n");
+}
+
+export async function noteRefusal(
+  { place }: Delivery,
+  result: ResultDocument | null,
+): Promise<void> {
+  const failure = result === null ? "" : failureOf(result);
+  if (failure !== "") await place.note({ type: "refused", failure });
+}

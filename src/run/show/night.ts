@@ -1,0 +1,21 @@
+/** Tells the latest night from earlier ones. */
+import type { Entry } from "./listing.ts";
+
+/** A pause of this length, in which no job began or ended, separates two nights. */
+const DAY_MS = 8 * 3600_000;
+
+/** When the latest night of these jobs began, as far as this machine's records show. */
+export function startOfNight(entries: readonly Entry[]): number {
+  const times = entries.flatMap(({ record }) => record?.events ?? [])
+    .filter(({ type }) => type === "started" || type === "closed").map(({ at }) => at)
+    .sort((a, b) => b - a);
+  return times.find((time, index) => time - (times[index + 1] ?? -Infinity) > DAY_MS) ?? 0;
+}
+
+export function costSince({ record }: Entry, since: number): number | null {
+  const costs = (record?.events ?? [])
+    .flatMap((event) =>
+      event.type === "ended" && event.at >= since ? event.report.costUsd ?? [] : []
+    );
+  return costs.length === 0 ? null : costs.reduce((sum, usd) => sum + usd);
+}
