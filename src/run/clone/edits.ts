@@ -60,11 +60,18 @@ export const baseOf = (clone: string, branch: string): Oid | null =>
     return bases[0] ?? tip;
   });
 
+interface Start {
+  /** The work before it. */
+  readonly before: Work | undefined;
+  /** Takes the secrets out of a file's name. */
+  redact(path: string): string;
+}
+
 /** Adds the files that one start of the agent has created to those of the starts before it. */
 function newFilesIn(
   clone: string,
   known: readonly string[],
-  before?: Work,
+  { before, redact }: Start,
   after?: Work,
 ): string[] {
   if (before === undefined || after === undefined) return [...known];
@@ -81,17 +88,17 @@ function newFilesIn(
     const edited = after.paths.filter((path) => !isIn(after.tree, path) && !found.has(path));
     return [...committed, ...edited].filter((path) => !isIn(before.tree, path)).map(pathFromBytes);
   });
-  return [...new Set([...known, ...added ?? []])]
-    .filter((path) => attempt(() => fs.lstatSync(join(clone, path)))).sort().slice(
-      0,
-      MAX_NEW_FILES,
-    );
+  const exists = (path: string) => attempt(() => fs.lstatSync(join(clone, path)));
+  // A redacted name cannot be looked up, so it stays.
+  const kept = known.filter((path) => path.includes("…") || exists(path));
+  const created = (added ?? []).filter(exists).map((path) => redact(path));
+  return [...new Set([...kept, ...created])].sort().slice(0, MAX_NEW_FILES);
 }
 
-/** The event that ends the job's open start. After a crash, nobody knows the work `before` it. */
-export function endOfStart(job: Job, report: Report, before?: Work): NewEvent {
+/** The event that ends the job's open start. After a crash, nobody knows how the `start` began. */
+export function endOfStart(job: Job, report: Report, start?: Start): NewEvent {
   const after = workIn(job.clone!);
-  const newFiles = newFilesIn(job.clone!, job.newFiles, before, after);
+  const newFiles = start ? newFilesIn(job.clone!, job.newFiles, start, after) : [...job.newFiles];
   return { type: "ended", report, changed: after?.digest !== job.digest, newFiles };
 }
 

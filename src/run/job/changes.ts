@@ -5,6 +5,7 @@ import { dirname, join } from "node:path";
 import { partsOf } from "../../landing/clone/working-copy/patch-parts.ts";
 import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
+import { groupBy } from "../../platform/group-by.ts";
 import { failureReason } from "../../queuefs/worker/reason.ts";
 import { redactorFor } from "../../secrets/redactor.ts";
 import { privateIn } from "../agent/agent.ts";
@@ -39,9 +40,11 @@ const diffOfEdits = ({ run: { target } }: Delivery, clone: string): Promise<Diff
 
 function saveDiff({ record }: Delivery, { parts }: Diff, redact: (text: string) => string): void {
   let size = 0;
-  const kept = parts.filter(({ length }) =>
-    length <= MAX_FILE_BYTES && (size += length) <= MAX_DIFF_BYTES
+  const fitting = new Set(
+    parts.toSorted((a, b) => a.length - b.length)
+      .filter(({ length }) => length <= MAX_FILE_BYTES && (size += length) <= MAX_DIFF_BYTES),
   );
+  const kept = parts.filter((part) => fitting.has(part));
   const path = logPathOf(record, "diff");
   writingTo(path, () => {
     fs.mkdirSync(dirname(path), { recursive: true, mode: 0o700 });
@@ -68,6 +71,22 @@ function changedSince(failed: Diff, last: Diff): string[] {
   }).map(({ path }) => path);
 }
 
+/** The deleted files, except for those whose blob is that of an added file. Nothing tells one empty file from another. */
+function deletedIn({ files, parts }: Diff): string[] {
+  const partOf = partsOf(Buffer.concat(parts).toString());
+  const blobsOf = (path: string) => /\nindex (\w+)\.\.(\w+)/.exec(partOf(path));
+  const newFiles = files.filter(({ status, added, binary }) =>
+    status === "added" && (added > 0 || binary)
+  );
+  const unpaired = groupBy(newFiles, ({ path }) => blobsOf(path)?.[2]);
+  return files.filter(({ path, status }) => {
+    if (status !== "deleted") return false;
+    const blob = blobsOf(path)?.[1];
+    const renamed = blob === undefined ? undefined : unpaired.get(blob)?.pop();
+    return renamed === undefined;
+  }).map(({ path }) => path);
+}
+
 async function changesOf(delivery: Delivery, clone: string, task: Task | null): Promise<Changes> {
   const { editsFrom } = delivery.record.job;
   const isOfTicket = task !== null && (task.landed !== null || editsFrom === null);
@@ -79,13 +98,12 @@ async function changesOf(delivery: Delivery, clone: string, task: Task | null): 
   const files = diff.files.map((file) => ({ ...file, path: redact(file.path) }));
   const failed = task?.tickets.find(({ state }) => state === "failed");
   const repaired = failed ? changedSince(await diffOfTicket(delivery, failed.ticket), diff) : [];
-  const deleted = files.filter(({ status }) => status === "deleted").map(({ path }) => path);
   return {
     fileCount: files.length,
     added: files.reduce((sum, { added }) => sum + added, 0),
     removed: files.reduce((sum, { removed }) => sum + removed, 0),
     files: files.slice(0, MAX_FILES),
-    deleted: deleted.slice(0, MAX_FILES),
+    deleted: deletedIn(diff).slice(0, MAX_FILES).map(redact),
     afterFailure: repaired.slice(0, MAX_FILES).map(redact),
   };
 }

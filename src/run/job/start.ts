@@ -3,7 +3,8 @@ import fs from "node:fs";
 import { join } from "node:path";
 import { isAgentqError } from "../../errors.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
-import { checksOf, startAgent } from "../agent/agent.ts";
+import { redactorFor } from "../../secrets/redactor.ts";
+import { checksOf, privateIn, startAgent } from "../agent/agent.ts";
 import { provideDependencies } from "../agent/dependencies.ts";
 import { promptOf } from "../agent/prompt.ts";
 import { PATCH_FILE, PLAN_FILE } from "../clone/clones.ts";
@@ -45,6 +46,7 @@ export async function start(
     // Another job may have reached the cap during the install.
     reservation.make();
     const before = workIn(clone);
+    const redact = redactorFor(privateIn(run.source, clone).secrets);
     await place.note({ type: "started", digest: before?.digest ?? null });
     reservation.use();
     const began = Date.now();
@@ -57,7 +59,7 @@ export async function start(
     const runAgent = () => startAgent(run, record, message, prompt, asked);
     const report = await run.starts.charge(runAgent).catch(async (error) => {
       if (isAgentqError(error, "command-not-started", "current-directory-gone")) {
-        await place.note(endOfStart(record.job, { outcome: { kind: "interrupted" } }, before));
+        await place.note(endOfStart(record.job, { outcome: { kind: "interrupted" } }, { before, redact }));
         // Nobody has worked here, and the branch may have fixed the cause by the next start.
         if (isFresh(job)) await place.drop();
       }
@@ -68,7 +70,7 @@ export async function start(
     fs.rmSync(join(clone, PLAN_FILE), { force: true, recursive: true });
     const isDone = report.outcome.kind === "done";
     if (hasPatch && isDone) fs.rmSync(patch, { force: true, recursive: true });
-    await place.note(endOfStart(record.job, report, before));
+    await place.note(endOfStart(record.job, report, { before, redact }));
     noteStart(run.night, record, began);
   } finally {
     clearInterval(timer);

@@ -11,6 +11,7 @@ import type { Oid } from "../../../git/types.ts";
 import { numberOf } from "../../queue/chain/chain.ts";
 import { findResult } from "../../queue/chain/early.ts";
 import { NO_TIP } from "../../queue/chain/messages.ts";
+import { REASONS } from "../../queue/chain/reasons.ts";
 import { unknownTicket } from "../../queue/chain/snapshot.ts";
 import type { ResultDocument } from "../../reports/documents/schemas.ts";
 import { describeRevert, isOwnTicket } from "../submission/conclude/standing.ts";
@@ -95,7 +96,12 @@ export async function run(
   }
   const reverts = typeof ticket === "number" ? ticket : undefined;
   const prepared = { request: { ...request, reverts, suspect }, isRepeat, session, conflictAdvice };
-  return await runSubmit(createPipeline(context, options, warnings), prepared);
+  const document = await runSubmit(createPipeline(context, options, warnings), prepared);
+  if (document.reason === REASONS.approval) {
+    const command = spell("approve", document.ticket!);
+    context.progress.line(`The revert has not landed. To read and approve it, a person runs ${command}`);
+  }
+  return document;
 }
 
 export { run as runOnCommit };
