@@ -59,7 +59,9 @@ export async function start(
     const runAgent = () => startAgent(run, record, message, prompt, asked);
     const report = await run.starts.charge(runAgent).catch(async (error) => {
       if (isAgentqError(error, "command-not-started", "current-directory-gone")) {
-        await place.note(endOfStart(record.job, { outcome: { kind: "interrupted" } }, { before, redact }));
+        await place.note(
+          endOfStart(record.job, { outcome: { kind: "interrupted" } }, { before, redact }),
+        );
         // Nobody has worked here, and the branch may have fixed the cause by the next start.
         if (isFresh(job)) await place.drop();
       }

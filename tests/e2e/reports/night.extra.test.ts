@@ -109,3 +109,28 @@ scenario("the page says why a diff is not whole, and folds older jobs", async ()
   // Only a line feed ends a line, so a file cannot end its own diff early.
   assert.match(render("+a\rdiff --git a/b b/b\n+last\n"), /\+last/);
 });
+
+scenario("a card says why its job stopped, and the heading counts one night", async () => {
+  const render = (...rows: Partial<ShownJob>[]): string =>
+    nightSection(rows.map((row, i) => jobRow(`job-${i}`, {}, row)), 5_000_000).source;
+  const failed = { state: "failed", outcome: "dead-letter", failed: "f", hasFailed: true } as const;
+  assert.match(
+    render({ ...failed, failure: "<b>: 1 failed" }),
+    /<pre class="failure">[^<]+: 1 failed<\/pre><details>/,
+  );
+
+  const asks = { ...failed, state: "needs-person", blocked: "Port?", reason: "Port?" } as const;
+  assert.equal(render({ ...asks, summary: "Port?" }).match(/Port\?/g).length, 1);
+  assert.match(render({ ...asks, summary: "I ask." }), /<details>.*I ask\.<\/p><\/details>/);
+
+  const waits = { state: "waiting", outcome: "unfinished", waitsFor: "job-0" } as const;
+  const card = render(asks, waits).split("<article").at(-1);
+  assert.match(card, /It waits for: Do job-0/);
+  assert.doesNotMatch(card, /class="action/);
+
+  const old = { ...failed, isRecent: false, nightCostUsd: null };
+  const aside = { ...failed, hasFailed: false, isSetAside: true, nightCostUsd: null };
+  const [shown, folded] = render({ costUsd: 9 }, old, aside).split('<details id="older">');
+  assert.match(shown, /The night: 1 of 1 job landed · \$0\.25<[^]*Do job-1/);
+  assert.match(folded, /1 older job[^]*Do job-2/);
+});

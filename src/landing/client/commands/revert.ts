@@ -99,7 +99,9 @@ export async function run(
   const document = await runSubmit(createPipeline(context, options, warnings), prepared);
   if (document.reason === REASONS.approval) {
     const command = spell("approve", document.ticket!);
-    context.progress.line(`The revert has not landed. To read and approve it, a person runs ${command}`);
+    context.progress.line(
+      `The revert has not landed. To read and approve it, a person runs ${command}`,
+    );
   }
   return document;
 }

@@ -24,6 +24,7 @@ const STYLE = new Markup(`
 .job.marked { border-left: 4px solid var(--search); }
 .words { max-width: 110ch; white-space: pre-wrap; }
 .reason { font-weight: 600; }
+.failure { margin: 4px 0; padding: 4px 8px; background: var(--page); white-space: pre-wrap; }
 .mark { width: fit-content; }
 .mark, .flag { padding: 1px 6px; border-radius: 4px; background: var(--marked); color: var(--flag); }
 .job code, .job pre { font: 12px/1.5 ui-monospace, monospace; }
@@ -48,7 +49,8 @@ const MIN_BYTES = 1_000_000;
 /** A summary folds after six lines, or at a space after 600 characters. */
 const SUMMARY_START = /^(?:.*\n){6}(?<![^]{600})|^[^]{600}\S{0,80}/;
 
-const isOfNight = (job: ShownJob): boolean => job.isRecent || needsPerson(job);
+const isOfNight = (job: ShownJob): boolean => job.isRecent && !job.isSetAside;
+const isUnfolded = (job: ShownJob): boolean => isOfNight(job) || needsPerson(job);
 
 /**
  * Half of the room is for the jobs' words and file names. The diffs get what those leave.
@@ -58,34 +60,36 @@ export function nightSection(all: readonly ShownJob[], room: number): Markup | n
   if (all.length === 0) return null;
   const bytes = Math.max(MIN_BYTES, room);
   const jobs = all.toSorted((a, b) =>
-    Number(isOfNight(b)) - Number(isOfNight(a)) || byUrgency(a, b)
+    Number(isUnfolded(b)) - Number(isUnfolded(a)) || byUrgency(a, b)
   ).slice(0, MAX_JOBS);
   const share = Math.min(MAX_JOB_BYTES, bytes / 2 / jobs.length);
   const listed = new Map(jobs.map((job) => [job, listedFiles(job, share * 0.4)]));
-  const older = jobs.filter((job) => !isOfNight(job));
+  const older = jobs.filter((job) => !isUnfolded(job));
   const render = (diffs: Map<File, Diff>): Markup => {
     const card = (job: ShownJob): Markup =>
-      jobCard(job, fileList(job, listed.get(job)!, diffs), share);
+      jobCard(job, newsOf(job, all), fileList(job, listed.get(job)!, diffs), share);
     const folded = older.length > 0 &&
       markup`<details id="older"><summary>${counted(older.length, "older job")}</summary>${
         older.map(card)
       }</details>`;
     const hidden = all.length > jobs.length &&
       markup`<p class="dim">Not shown: ${counted(all.length - jobs.length, "job")}.</p>`;
-    return markup`<style>${STYLE}</style><section id="night">${
-      heading(all.filter(isOfNight))
-    }${hidden}${jobs.filter(isOfNight).map(card)}${folded}</section>\n`;
+    return markup`<style>${STYLE}</style><section id="night">${heading(all)}${hidden}${
+      jobs.filter(isUnfolded).map(card)
+    }${folded}</section>\n`;
   };
   return render(diffsOf(listed, bytes - sizeOf(render(new Map()))));
 }
 
-function heading(jobs: readonly ShownJob[]): Markup | null {
+function heading(all: readonly ShownJob[]): Markup | null {
+  const jobs = all.filter(isOfNight);
   if (jobs.length === 0) return null;
   const counts = [...groupBy(jobs, ({ state }) => state)].map((
     [state, { length }],
   ) => [state, length]);
   const marked = jobs.filter(({ marks }) => marks.length > 0).length;
-  const costs = jobs.flatMap(({ costUsd }) => costUsd ?? []);
+  // What a job has spent stays spent when it is set aside.
+  const costs = all.flatMap(({ nightCostUsd }) => nightCostUsd ?? []);
   const facts = [
     describeStates(Object.fromEntries(counts)),
     marked > 0 && `${marked} marked`,
@@ -94,9 +98,16 @@ function heading(jobs: readonly ShownJob[]): Markup | null {
   return markup`<h2>The night: ${facts.filter(Boolean).join(" · ")}</h2>`;
 }
 
+function newsOf(job: ShownJob, all: readonly ShownJob[]): string | null {
+  const { queue, waitsFor, blocked, reason, activity } = job;
+  if (waitsFor === null) return blocked ?? reason ?? activity;
+  const parent = all.findLast((one) => one.queue === queue && one.id === waitsFor);
+  return `It waits for: ${parent?.title ?? waitsFor}`;
+}
+
 /** @param share the bytes for its words and file names */
-function jobCard(job: ShownJob, files: Markup, share: number): Markup {
-  const { id, queue, title, state, changes, costUsd, startedAt, runs, reason, activity } = job;
+function jobCard(job: ShownJob, news: string | null, files: Markup, share: number): Markup {
+  const { id, queue, title, state, changes, costUsd, startedAt, runs, failure } = job;
   const kind = needsPerson(job) ? "person" : job.marks.length > 0 ? "marked" : "";
   const colour = needsPerson(job) ? "refused" : state === "landed" ? "landed" : "running";
   const facts = [
@@ -104,6 +115,8 @@ function jobCard(job: ShownJob, files: Markup, share: number): Markup {
     markup`${counted(changes.fileCount, "file")} ${lineCounts(changes)}`,
     costUsd !== null && formatUsd(costUsd),
     runs > 1 && counted(runs, "start"),
+    !job.isRecent && "an earlier night",
+    job.isSetAside && "set aside",
     `queue ${queue}`,
     startedAt !== null && formatTime(startedAt),
   ].map((fact) => fact && markup` <span class="fact">· ${fact}</span>`);
@@ -112,26 +125,33 @@ function jobCard(job: ShownJob, files: Markup, share: number): Markup {
       clip(abridged(items, 10), share * 0.03)
     }</p>`
   );
-  const news = reason ?? activity;
-  const actions = actionsOf(job, job.where).map(({ words, command }) =>
-    markup`<p class="action dim">${words}: <code class="command">${command}</code></p>`
-  );
+  const output = failure !== null && state === "failed" &&
+    markup`<pre class="failure">${clip(failure, share * 0.1)}</pre>`;
+  const actions = (job.waitsFor === null ? actionsOf(job, job.where) : []).map((
+    { words, command },
+  ) => markup`<p class="action dim">${words}: <code class="command">${command}</code></p>`);
   return markup`<article class="section job ${kind}"><header><h3>${
     clip(title ?? id, share * 0.04)
   }</h3><p class="dim"><b class="result ${colour}">${
     STATE_WORDS[state]
   }</b> <code class="command">${id}</code>${facts}</p>${marks}</header><div>${
     news && markup`<p class="words reason">${clip(news, share * 0.14)}</p>`
-  }${summaryOf(job, share * 0.3)}</div><div>${files}</div><div>${actions}</div></article>\n`;
+  }${output}${
+    summaryOf(job, share * (output ? 0.2 : 0.3))
+  }</div><div>${files}</div><div>${actions}</div></article>\n`;
 }
 
-function summaryOf({ summary, statusCommand }: ShownJob, bytes: number): Markup | null {
-  if (summary === null) return null;
+function summaryOf(job: ShownJob, bytes: number): Markup | null {
+  const { summary, blocked, state, statusCommand } = job;
+  if (summary === null || summary === blocked) return null;
   const text = clip(summary, bytes);
   const start = SUMMARY_START.exec(text)?.[0] ?? text;
   const rest = text.slice(start.length).trim();
   const notice = text !== summary &&
     markup`<p class="dim">For the whole summary, run <code class="command">${statusCommand}</code></p>`;
+  if (blocked !== null || state === "failed" && job.failure !== null) {
+    return markup`<details><summary class="dim">The agent's summary</summary><p class="words">${text}</p>${notice}</details>`;
+  }
   const more = rest &&
     markup`<details><summary class="dim">More</summary><p class="words">${rest}</p></details>`;
   return markup`<p class="words">${start.trimEnd()}</p>${more}${notice}`;
