@@ -1,7 +1,6 @@
 /** `agentq run QUEUE -- AGENT…` */
 import { Buffer } from "node:buffer";
 import { createReadStream, existsSync } from "node:fs";
-import process from "node:process";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import { memoryBackend } from "../../src/queuefs/backends/memory.ts";
 import type { QueueBackend } from "../../src/queuefs/contract.ts";
@@ -11,7 +10,6 @@ import {
   type NamedAgent,
   type PreviewDocument,
   previewList,
-  type RunEvent,
   runJobs,
   type RunOptions,
   runStatus,
@@ -20,15 +18,15 @@ import { actionsOf, commandOf } from "../../src/run/show/actions.ts";
 import { inputChunks } from "../args/input.ts";
 import { type Flags, STOPPED } from "../args/spec.ts";
 import type { Context } from "../context.ts";
-import { escapeLine } from "../output/escape.ts";
-import { describeRun } from "../output/run.ts";
+import { describeMorning } from "../output/run.ts";
+import { openLiveView } from "../output/run-live.ts";
 import { describePreview } from "../output/run-preview.ts";
-import { describeJobs, describeOneJob } from "../output/run-status.ts";
-import { isRoutine } from "../output/states.ts";
+import { describeOneJob } from "../output/run-status.ts";
 import { terminalColumns } from "../output/table.ts";
-import { milliseconds, queuesOf, shortReason, warn, withBackend } from "./queue/common.ts";
+import { milliseconds, queuesOf, warn, withBackend } from "./queue/common.ts";
 import { placeOf } from "./queue/create-hint.ts";
 import { refuseSharedQueue } from "./queue/shared-queue.ts";
+import { headingOf, progressTo, workerEventsTo } from "./run-progress.ts";
 import { programOptions, workerOptions } from "./queue/work.ts";
 
 export async function run(
@@ -44,6 +42,7 @@ export async function run(
       throw new AgentqError("usage", `--${flag} needs --from`);
     }
   }
+  if (flags.all && !flags.status) throw new AgentqError("usage", "--all needs --status");
   if (flags.status) return showStatus(context, queues, agent, flags);
   const list = flags.from === undefined ? undefined : await listFrom(context, flags);
   if (flags["dry-run"]) return preview(context, queues, list, flags);
@@ -57,20 +56,18 @@ export async function run(
     await refuseSharedQueue(context, flags, backend, queues);
     await warn(context, backend);
     const worker = workerOptions(context, flags);
+    const maxCost = maxCostOf(flags);
+    const view = openLiveView(context.progress, maxCost, (jobs) => headingOf(name!, maxCost, jobs));
     const document = await runJobs(backend, queues, agentOf(flags, agent), {
       ...context.settings,
       signal,
       list,
       repairs: flags.repairs as number,
       maxRuns: flags["max-runs"] as number | undefined,
-      maxCost: maxCostOf(flags),
+      maxCost,
       graceMs: milliseconds(flags, "grace"),
       failOnDeadLetters: flags["fail-on-dead-letters"] === true,
-      worker: {
-        ...worker,
-        onEvent: (event) =>
-          worker.onEvent!(queues.length > 1 ? event : { ...event, queue: undefined! }),
-      },
+      worker: { ...worker, onEvent: workerEventsTo(view, worker.onEvent!) },
       agent: programOptions(flags),
       checks: {
         verifyCmd: flags["verify-cmd"],
@@ -80,12 +77,16 @@ export async function run(
         jobs: flags.jobs,
         noTicketCommands: flags["no-ticket-commands"],
       } as NonNullable<RunOptions["checks"]>,
-      onProgress: progressTo(context),
-      onResult(result) {
+      onProgress: progressTo(context, view),
+      onJob: view.show,
+      onResult(result, others) {
+        view.close();
+        const { where } = placeOf(context, flags);
+        const morning = { queue: name!, jobs: [...others, ...result.jobs], where };
         const jobs = withCommands(context, flags, result.jobs);
-        context.print({ ...result, jobs }, () => describeRun(jobs, list === undefined));
+        context.print({ ...result, jobs }, () => describeMorning(morning, terminalColumns()));
       },
-    });
+    }).finally(view.close);
     return document.ok ? 0 : signal.aborted ? STOPPED : 1;
   }, { queue: name, long: true, create: list !== undefined });
 }
@@ -163,11 +164,17 @@ async function showStatus(
   const jobs = withCommands(context, flags, result.jobs);
   const { where } = placeOf(context, flags);
   const now = Date.now();
+  const morning = {
+    queue: queues.join(","),
+    jobs: result.jobs,
+    where,
+    showsAll: flags.all === true,
+  };
   context.print(
     { ...result, jobs },
     () =>
       id === undefined
-        ? describeJobs(jobs, now, terminalColumns())
+        ? describeMorning(morning, terminalColumns())
         : result.jobs.map((job) => describeOneJob(job, actionsOf(job, where), now)).join("\n\n"),
   );
   return 0;
@@ -177,29 +184,4 @@ async function showStatus(
 function withCommands(context: Context, flags: Flags, jobs: readonly JobReport[]): JobReport[] {
   const { where } = placeOf(context, flags);
   return jobs.map((job) => ({ ...job, command: commandOf(job, where) }));
-}
-
-/** Prints each new step of a job. A terminal also gets a line with the counts. */
-function progressTo({ progress, verbose }: Context): (event: RunEvent) => void {
-  const running = new Set<string>();
-  const last = new Map<string, string>();
-  const warned = new Set<string>();
-  return ({ kind, id = "", text, label }) => {
-    if (kind === "list") progress.line(`${id}: ${text}`);
-    else if (kind === "step" || kind === "end") {
-      if (text !== "" && last.get(id) !== text) progress.line(`${id}: ${shortReason(text)}`);
-      last.set(id, text);
-      if (kind === "step") running.add(id);
-      else running.delete(id);
-      if (process.stderr.isTTY) progress.update(`${running.size} of ${last.size} jobs in progress`);
-    } else if (kind === "warn" && !isRoutine(text) && !warned.has(text)) {
-      warned.add(text);
-      progress.warn(id === "" ? text : `${id}: ${text}`);
-    } else if (kind === "output") {
-      if (process.stderr.isTTY && !verbose) progress.glimpse(text, id);
-      else progress.stream(text.replace(/(?<=^|\n)(?!$)/g, () => `[${escapeLine(id)}] `));
-    } else if (kind === "stream") {
-      (verbose ? progress.stream : progress.glimpse)(text, label ? `${id}: ${label}` : id);
-    } else if (verbose && kind !== "update") progress.line(`${id}: ${text}`);
-  };
 }

@@ -21,6 +21,8 @@ export interface Progress {
   stream(text: string, label?: string): void;
   /** Shows the last line of another program's output as the updating line. Only a terminal gets it. */
   glimpse(text: string, label?: string): void;
+  /** Shows several updating lines in place of the one, until the next message. Only a terminal gets them. */
+  block(lines: readonly string[]): void;
   /** Removes the updating line, before something else is printed. */
   clear(): void;
 }
@@ -38,6 +40,7 @@ const SILENT: Progress = {
   remedy: writeWarning,
   stream() {},
   glimpse() {},
+  block() {},
   clear() {},
 };
 
@@ -66,6 +69,7 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
   // Determined on first use, because creating `process.stderr` would slow down a run that prints nothing.
   let isTerminal: boolean | undefined;
   let shown = false;
+  let hasBlock = false;
   let last = "";
   let waits = false;
   /** The last waiting message, when there is no updating line. */
@@ -79,8 +83,9 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
       writeErr("\r\x1b[K");
       last = ""; // It may be shown again.
     }
+    if (hasBlock) writeErr("\r\x1b[J");
     if (open) writeErr("\n");
-    shown = open = false;
+    shown = open = hasBlock = false;
   };
   const knowsTerminal = () => isTerminal ??= process.stderr.isTTY === true;
   /** After any other message, the next wait is reported again. */
@@ -90,7 +95,7 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
   const show = (text: string) => {
     if (text === last) return;
     last = text;
-    if (open) clear();
+    if (open || hasBlock) clear();
     const width = Math.max(20, (process.stderr.columns || 80) - 1);
     writeErr(`\r\x1b[K${fitted(escapeLine(text), width)}`);
     shown = true;
@@ -125,12 +130,20 @@ export function createProgress(quiet: boolean, escape: (text: string) => string)
       lastWait = text;
       say(text);
     },
+    block(lines) {
+      if (!knowsTerminal()) return;
+      if (shown || open) clear();
+      // The cursor returns above the block, so erasing it needs no count of rows, which a resize would change.
+      const rows = lines.map((text) => `\n${escapeLine(text)}`).join("");
+      writeErr(`\r\x1b[J\x1b[?7l${rows}\x1b[?7h\r\x1b[${lines.length}A`);
+      hasBlock = true;
+    },
     line,
     remedy,
     warn: (text) => remedy(`warning: ${text}`),
     stream(text, label) {
       if (text === "") return;
-      if (shown) clear();
+      if (shown || hasBlock) clear();
       const prefix = label && knowsTerminal() ? `[${label}] ` : "";
       const lines = prefix ? escape(text).replace(/\n(?!$)/g, `\n${prefix}`) : escape(text);
       writeErr(open ? lines : prefix + lines);

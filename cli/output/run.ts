@@ -1,64 +1,170 @@
-/** The summary of `run`. */
-import { formatDate, formatUsd } from "../../src/platform/format.ts";
+/** The morning after a night: the end of `run`, and `run --status`. An id appears only in a command. */
+import { spell } from "../../src/advice/spell.ts";
+import { counted, formatUsd } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
+import { shellWord } from "../../src/platform/process/shell-word.ts";
 import type { JobReport } from "../../src/run/mod.ts";
-import { describeStates, STATE_WORDS } from "../../src/run/rules/state-words.ts";
-import { type Mark, MARK_WORDS } from "../../src/run/rules/marks.ts";
-import { shortReason } from "../commands/queue/common.ts";
+import { byUrgency, needsAnswer } from "../../src/run/rules/marks.ts";
+import { STATE_WORDS } from "../../src/run/rules/state-words.ts";
+import { answerOf } from "../../src/run/show/actions.ts";
 import { escapeLine } from "./escape.ts";
+import {
+  costOfNight,
+  describeCounts,
+  describeMark,
+  factsOf,
+  row,
+  timeOfDay,
+  titleOf,
+  withTitles,
+  wrapped,
+} from "./run-lines.ts";
+import { paragraphs } from "./status.ts";
 
-function describeJob(job: JobReport, name: string): string[] {
-  const { state, outcome, title, landedAt, reason, command, clone } = job;
-  const detail = outcome === "landed-earlier"
-    ? `before this run, on ${formatDate(landedAt!)}`
-    : reason && shortReason(reason);
+export interface Morning {
+  /** As the user has named it, such as `high,low`. */
+  readonly queue: string;
+  readonly jobs: readonly JobReport[];
+  /** The flags that name the backend. */
+  readonly where: string;
+  /** Folds nothing. */
+  readonly showsAll?: boolean;
+}
+
+interface Layout {
+  readonly columns: number;
+  /** The width of the states' column. */
+  readonly indent: number;
+  readonly where: string;
+  readonly titles: ReadonlyMap<string, string>;
+  /** By the id of the job that they wait for. */
+  readonly followers: ReadonlyMap<string | null, readonly JobReport[]>;
+}
+
+const MAX_REASON_LINES = 5;
+const MAX_WAITING = 20;
+
+/** The question, or the end of the failure. The check's own lines say more than the reason of its refusal. */
+function explanationOf(
+  { blocked, reason, failure, outcome, changes, activity }: JobReport,
+): string {
+  if (outcome === "approval") {
+    return `it needs approval for ${
+      changes?.files.map(({ path }) => path).slice(0, 5).join(", ") ?? "its change"
+    }`;
+  }
+  if (blocked !== null) return blocked;
+  const lines = (reason ?? activity ?? "").split("\n").filter((line) => line.trim() !== "");
+  const kept = lines.length > MAX_REASON_LINES
+    ? [lines[0]!, ...lines.slice(1 - MAX_REASON_LINES)]
+    : lines;
+  return [...kept, ...failure === null ? [] : [failure]].join("\n");
+}
+
+/** Those that wait for the job, directly or through others. */
+function followersOf({ id }: JobReport, { followers }: Pick<Layout, "followers">): JobReport[] {
+  const found = new Set(followers.get(id));
+  for (const one of found) for (const next of followers.get(one.id) ?? []) found.add(next);
+  return [...found];
+}
+
+function describeJob(job: JobReport, layout: Layout): string[] {
+  const { columns, indent, where, titles } = layout;
+  const blank = " ".repeat(indent);
+  const marks = job.state === "removed" ? [] : job.marks;
+  const isMarked = job.state === "landed" && marks.length > 0;
+  const lead = (STATE_WORDS[job.state] + (isMarked ? " !" : "")).padEnd(indent);
+  const starts = job.runs > 1 && !job.isDone ? [counted(job.runs, "start")] : [];
+  const explanation = withTitles(explanationOf(job), (id) => titles.get(id));
+  const command = answerOf(job, where);
   return [
-    `${name} ${STATE_WORDS[state]}${detail ? `: ${detail}` : ""}`,
-    ...title === null ? [] : [`  Its title is: ${title}`],
-    ...clone === null || command?.includes(clone) ? [] : [`  Its clone is ${clone}`],
-    ...command === null ? [] : [`  ${command}`],
+    row(lead, titleOf(job), factsOf(job, ...starts), columns),
+    ...explanation === "" ? [] : wrapped(blank, explanation, columns),
+    // A rule is copied, as a command is.
+    ...marks.flatMap((mark) =>
+      wrapped(blank, describeMark(mark), mark.kind === "rules" ? Infinity : columns)
+    ),
+    ...command === null ? [] : [blank + escapeLine(command)],
+    ...followersOf(job, layout).map((one) =>
+      row(`${blank}waiting for it: `, titleOf(one), "", columns)
+    ),
   ];
 }
 
-/** Names a job by its id, and by its queue too if another queue has that id. */
-export function namerOf(jobs: readonly JobReport[]): (job: JobReport) => string {
-  const byId = groupBy(jobs, ({ id }) => id);
-  return ({ id, queue }) =>
-    byId.get(id)!.some((other) => other.queue !== queue) ? `${id} in ${queue}` : id;
+function describeJobs(
+  jobs: readonly JobReport[],
+  { where, showsAll, jobs: all }: Morning,
+  columns: number,
+): string[] {
+  const followers = groupBy(jobs, ({ waitsFor }) => waitsFor);
+  const heads = jobs.filter(({ waitsFor }) => waitsFor === null);
+  const below = new Set(heads.flatMap((job) => followersOf(job, { followers })));
+  // The order must not depend on which command has listed the jobs.
+  const rows = jobs.filter((job) => !below.has(job))
+    .sort((a, b) =>
+      byUrgency(a, b) || (a.endedAt ?? Number.MAX_VALUE) - (b.endedAt ?? Number.MAX_VALUE)
+    );
+  const layout: Layout = {
+    columns,
+    where,
+    indent: rows.reduce((most, { state }) => Math.max(most, STATE_WORDS[state].length), 8) + 2,
+    titles: new Map(all.map((job) => [job.id, titleOf(job)])),
+    followers: groupBy([...below], ({ waitsFor }) => waitsFor),
+  };
+  const waiting = rows.filter(({ state }) => state === "waiting");
+  const hidden = new Set(showsAll ? [] : waiting.slice(MAX_WAITING));
+  const linesOf = (some: JobReport[]): string[] => some.flatMap((job) => describeJob(job, layout));
+  return paragraphs([
+    linesOf(rows.filter(needsAnswer)),
+    linesOf(rows.filter((job) => !needsAnswer(job) && !hidden.has(job))),
+    hidden.size > 0 ? [`${hidden.size} more are waiting.`] : [],
+  ]);
 }
 
-export function describeCounts(jobs: readonly JobReport[]): string {
-  const counts = [...groupBy(jobs, ({ state }) => state)].map((
-    [state, { length }],
-  ) => [state, length]);
-  const costs = jobs.flatMap(({ costUsd }) => costUsd ?? []);
-  const cost = costs.length > 0 ? `, for ${formatUsd(costs.reduce((a, b) => a + b))}` : "";
-  return describeStates(Object.fromEntries(counts)) + cost;
+function headingOf(queue: string, branch: string | undefined, jobs: readonly JobReport[]): string {
+  const end = jobs.reduce((latest, { endedAt }) => Math.max(latest, endedAt ?? 0), 0);
+  const isOver = end > 0 && jobs.every(({ state }) => state !== "working" && state !== "landing");
+  const until = isOver
+    ? `, until ${new Date(end).toDateString().slice(0, 3)} ${timeOfDay(end)}`
+    : "";
+  const cost = costOfNight(jobs);
+  const counts = jobs.length === 0 ? "no job has run" : describeCounts(jobs);
+  return `${queue}${branch ? ` on ${branch}` : ""}${until}: ${counts}${
+    cost === null ? "" : `, ${formatUsd(cost)}`
+  }`;
 }
 
-const MAX_MARKED = 10;
-
-export function describeMark({ kind, items }: Mark, limit: number = MAX_MARKED): string {
-  const more = items.length > limit ? `, and ${items.length - limit} more` : "";
-  return `${MARK_WORDS[kind]}: ${items.slice(0, limit).join(", ")}${more}`;
-}
-
-/** The marks of the jobs that have reached the branch, or still may. */
-export function describeMarks(jobs: readonly JobReport[]): string[] {
-  const nameOf = namerOf(jobs);
-  const lines = jobs.filter(({ state }) => state !== "removed")
-    .flatMap((job) => job.marks.map((mark) => `  ${nameOf(job)}: ${describeMark(mark)}`));
-  return lines.length === 0 ? [] : ["Worth a look:", ...lines];
-}
-
-/** @param namesEarlier is false if the jobs that landed earlier were named when they were skipped */
-export function describeRun(all: readonly JobReport[], namesEarlier: boolean): string {
-  const jobs = all.filter(({ isSetAside }) => !isSetAside);
-  const nameOf = namerOf(jobs);
-  const lines = jobs.filter(({ state, outcome }) =>
-    state !== "landed" || namesEarlier && outcome !== "landed"
-  )
-    .flatMap((job) => describeJob(job, nameOf(job)));
-  const marks = describeMarks(jobs.filter(({ outcome }) => outcome !== "landed-earlier"));
-  return [...lines, ...marks, describeCounts(jobs)].map(escapeLine).join("\n");
+export function describeMorning(morning: Morning, columns: number): string {
+  const { queue, jobs, where, showsAll } = morning;
+  const aside = jobs.filter(({ isSetAside }) => isSetAside);
+  const recent = jobs.filter(({ isRecent, isSetAside }) => isRecent && !isSetAside);
+  const earlier = jobs.filter(({ isRecent, isSetAside }) => !isRecent && !isSetAside);
+  const branch = [...earlier, ...recent].findLast((job) => job.branch !== null)?.branch ??
+    undefined;
+  const say = (text: string): string[] => wrapped("", text, columns);
+  const folded = [
+    ...earlier.length > 0
+      ? [{ words: `Earlier nights: ${describeCounts(earlier)}.`, some: earlier }]
+      : [],
+    ...aside.length > 0
+      ? [{ words: `Set aside: ${counted(aside.length, "job")}.`, some: aside }]
+      : [],
+  ];
+  const all = `${spell("run", shellWord(queue), { status: true, all: true })}${where}`;
+  const footer = [
+    ...showsAll ? [] : folded.flatMap(({ words }) => say(words)),
+    ...folded.length > 0 && !showsAll ? [`To list them: ${all}`] : [],
+    ...recent.some(needsAnswer) ? say("To give up a job of a list, tick its box.") : [],
+    ...recent.some(({ changes }) => changes?.fileCount)
+      ? [`For the diffs: ${spell("report", { branch })} --out ~/night.html`]
+      : [],
+  ];
+  return paragraphs([
+    say(headingOf(queue, branch, recent)),
+    describeJobs(recent, morning, columns),
+    ...showsAll
+      ? folded.map(({ words, some }) => [...say(words), ...describeJobs(some, morning, columns)])
+      : [],
+    footer,
+  ]).join("\n");
 }

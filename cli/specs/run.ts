@@ -28,7 +28,7 @@ export const RUN_COMMAND: CommandSpec = {
     "Exit codes: 0 every job has landed or is not needed, 1 some have not, 2 error.",
   arguments: [
     argument("queue", "the queue, or a list such as high,low with the most urgent first"),
-    argument("agent", "the program and its arguments, or with --status a job's id", {
+    argument("agent", "the program and its arguments, or with --status a job's id or title", {
       variadic: true,
       required: false,
     }),
@@ -61,7 +61,13 @@ export const RUN_COMMAND: CommandSpec = {
       name: "status",
       kind: "boolean",
       argvOnly: true,
-      description: "run nothing, and show each job of the queue, or the one that you name",
+      description: "run nothing, and show the queue's latest night, or the job that you name",
+    },
+    {
+      name: "all",
+      kind: "boolean",
+      argvOnly: true,
+      description: "with --status, also list the jobs of earlier nights",
     },
     {
       name: "agent",

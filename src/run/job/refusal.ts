@@ -1,7 +1,10 @@
 /** Records why a job's ticket was refused, so that no display needs the origin for it. */
+import * as z from "zod/mini";
 import { splitReport } from "../../landing/client/commands/presentation.ts";
 import type { ResultDocument } from "../../landing/client/commands/schemas.ts";
 import type { Delivery } from "./delivery.ts";
+
+const checked = z.object({ verify: z.object({ cmd: z.string() }) });
 
 const MAX_LINES = 4;
 const MAX_LINE = 300;
@@ -9,7 +12,7 @@ const MAX_LINE = 300;
 /** A check's output ends with the line that names its command. Any other report begins with its cause. */
 function failureOf(result: ResultDocument): string {
   const lines = splitReport(result).body.split("\n").filter((line) => line.trim() !== "");
-  const command = result.verify?.cmd.trim().split("\n", 1)[0];
+  const command = checked.safeParse(result).data?.verify.cmd.trim().split("\n", 1)[0];
   const end = command ? lines.findLastIndex((line) => line.includes(command)) + 1 : 0;
   const kept = end > 0 ? lines.slice(0, end).slice(-MAX_LINES) : lines.slice(0, MAX_LINES);
   return kept.map((line) => line.slice(0, MAX_LINE).toWellFormed()).join("\n");

@@ -32,10 +32,14 @@ interface Shown {
   readonly marks: readonly unknown[];
 }
 
-function rankOf({ state, isDone, isSetAside, marks }: Shown): number {
-  const rank = ["needs-person", "failed", "no-change"].indexOf(state);
-  if (rank >= 0 && !isDone && !isSetAside) return rank;
-  return state === "landed" && marks.length > 0 ? 3 : 4;
+const URGENT: readonly string[] = ["needs-person", "failed", "no-change"];
+
+export const needsAnswer = ({ state, isDone, isSetAside }: Shown): boolean =>
+  URGENT.includes(state) && !isDone && !isSetAside;
+
+function rankOf(job: Shown): number {
+  if (needsAnswer(job)) return URGENT.indexOf(job.state);
+  return job.state === "landed" && job.marks.length > 0 ? 3 : 4;
 }
 
 /** Sorts the jobs that need a person first, and then those that have landed with marks. */

@@ -2,6 +2,7 @@
 import { spell } from "../../advice/spell.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
 import type { JobReport } from "../rules/document.ts";
+import { needsAnswer } from "../rules/marks.ts";
 
 export interface Action {
   readonly words: string;
@@ -21,9 +22,20 @@ function retryCommand({ queue, id, failed }: JobReport, where: string, note = ""
 export function commandOf(job: JobReport, where: string): string | null {
   const { command, outcome, queue, blocked } = job;
   if (command !== null) return command;
-  if (job.isDone || job.isSetAside || job.waitsFor !== null) return null;
+  if (job.isDone || job.isSetAside || job.waitsFor !== null || job.state === "removed") return null;
   if (outcome === "unfinished") return `agentq queue messages ${shellWord(queue)}${where}`;
   return job.failed !== null ? retryCommand(job, where, blocked ? "ANSWER" : "") : null;
+}
+
+/** The one command that answers a job which needs a person. No command brings back what a person has removed. */
+export function answerOf(job: JobReport, where: string): string | null {
+  const { id, outcome, command, failed, blocked, failure } = job;
+  if (!needsAnswer(job)) return null;
+  if (outcome === "approval") return spell("approve", { key: id, branch: job.branch ?? undefined });
+  if (blocked !== null) return retryCommand(job, where, "ANSWER");
+  return failed !== null && (failure !== null || command === null)
+    ? retryCommand(job, where)
+    : command;
 }
 
 export function actionsOf(job: JobReport, where: string): Action[] {

@@ -12,12 +12,11 @@ import { withContext } from "../base/source.ts";
 import { withLanding } from "../base/landing.ts";
 import { recordsOfQueues } from "../base/records.ts";
 import { addTasks, type Entry, listJobs } from "./listing.ts";
-import { startOfNight } from "./night.ts";
 import { documentOf, reportsOf } from "./report.ts";
-import type { RunDocument } from "../rules/document.ts";
+import type { JobReport, RunDocument } from "../rules/document.ts";
 
 export interface RunStatusOptions extends Settings {
-  /** Lists only the jobs with this id, or else those whose id begins so. */
+  /** Lists only the jobs with this id, or else those whose id begins so, or else those whose title has these words. */
   readonly id?: string | undefined;
   readonly signal?: AbortSignal | undefined;
 }
@@ -49,11 +48,15 @@ export async function addTasksOfTargets(
   }
 }
 
-function named(entries: readonly Entry[], id: string): Entry[] {
-  const exact = entries.filter((entry) => entry.id === id);
-  const found = exact.length > 0 ? exact : entries.filter((entry) => entry.id.startsWith(id));
-  if (found.length > 0) return found;
-  throw new AgentqError("message-not-found", `there is no job ${quoted(id)}`, {
+function named(jobs: readonly JobReport[], name: string): JobReport[] {
+  const tests: ((job: JobReport) => boolean)[] = [
+    ({ id }) => id === name,
+    ({ id }) => id.startsWith(name),
+    ({ title }) => title?.toLowerCase().includes(name.toLowerCase()) === true,
+  ];
+  const found = tests.map((test) => jobs.filter(test)).find(({ length }) => length > 0);
+  if (found) return found;
+  throw new AgentqError("message-not-found", `there is no job ${quoted(name)}`, {
     hint: "Leave out the id to list all jobs.",
   });
 }
@@ -84,10 +87,10 @@ export async function runStatus(
   const queues = checkQueueList([queue].flat());
   const state = await withContext(settings, ({ stateDirectory }) => stateDirectory);
   const all = await listJobs({ backend, queues }, recordsOfQueues(state, backend, queues));
-  const entries = id === undefined ? all : named(all, id);
   await addTasksOfTargets(
     settings,
-    entries.filter(({ place }) => place !== "pending" && place !== "here"),
+    all.filter(({ place }) => place !== "pending" && place !== "here"),
   );
-  return documentOf(reportsOf(entries, { night: startOfNight(all) }));
+  const jobs = reportsOf(all);
+  return documentOf(id === undefined ? jobs : named(jobs, id));
 }
