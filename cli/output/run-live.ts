@@ -5,7 +5,15 @@ import { formatUsd } from "../../src/platform/format.ts";
 import type { JobReport } from "../../src/run/mod.ts";
 import { STATE_WORDS } from "../../src/run/rules/state-words.ts";
 import type { Progress } from "./progress.ts";
-import { costOfNight, describeCounts, factsOf, row, timeOfDay, titleOf } from "./run-lines.ts";
+import {
+  costOfNight,
+  describeCounts,
+  factsOf,
+  row,
+  timeOfDay,
+  titleOf,
+  wrapped,
+} from "./run-lines.ts";
 import { shortAge, truncate } from "./table.ts";
 import { escapeLine } from "./escape.ts";
 
@@ -34,7 +42,7 @@ export function frame(
   { columns, rows }: { columns: number; rows: number },
   now: number,
 ): string[] {
-  const lines = busy.slice(0, Math.max(0, rows - 3)).map(({ job, since, activity }) => {
+  const lines = busy.map(({ job, since, activity }) => {
     const lead = `       ${STATE_WORDS[job.state].padEnd(STATE_WIDTH)}`;
     const step = activity || job.stage;
     const title = truncate(
@@ -47,10 +55,8 @@ export function frame(
   const spent = cost === null
     ? []
     : [formatUsd(cost) + (budget === undefined ? "" : ` of ${formatUsd(budget)}`)];
-  return [
-    ...lines,
-    row("", describeCounts(jobs), [shortAge(beganAt, now), ...spent].join("  "), columns),
-  ];
+  const totals = [describeCounts(jobs), shortAge(beganAt, now), ...spent].join("   ");
+  return [...lines, ...wrapped("", totals, columns)].slice(1 - rows);
 }
 
 /** The line for a change of a job, or null if that is no result. */
@@ -75,11 +81,11 @@ export function resultLine(
   if (job.outcome !== "unfinished") {
     if (before?.outcome === job.outcome) return null;
     const why = job.outcome === "approval" ? "it needs approval" : job.blocked ?? job.reason;
-    return line(why, factsOf(job, shortAge(since, now)));
+    return line(why, factsOf(why ? { ...job, changes: null } : job, shortAge(since, now)));
   }
   if (job.runs === (before?.runs ?? 0)) return null;
   if (job.stage === "repairing") {
-    return line(`a repair, because ${job.failure?.split("\n").at(-1) ?? "it was stopped"}`);
+    return line(`repair: ${job.failure?.split("\n").at(-1) ?? "its submit was stopped"}`);
   }
   // A terminal has the block for this.
   return columns === Infinity ? line(null) : null;

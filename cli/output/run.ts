@@ -2,7 +2,6 @@
 import { spell } from "../../src/advice/spell.ts";
 import { counted, formatUsd } from "../../src/platform/format.ts";
 import { groupBy } from "../../src/platform/group-by.ts";
-import { shellWord } from "../../src/platform/process/shell-word.ts";
 import type { JobReport } from "../../src/run/mod.ts";
 import { byUrgency, needsAnswer } from "../../src/run/rules/marks.ts";
 import { STATE_WORDS } from "../../src/run/rules/state-words.ts";
@@ -150,7 +149,7 @@ export function describeMorning(morning: Morning, columns: number): string {
       ? [{ words: `Set aside: ${counted(aside.length, "job")}.`, some: aside }]
       : [],
   ];
-  const all = `${spell("run", shellWord(queue), { status: true, all: true })}${where}`;
+  const all = `${spell("run", queue, { status: true, all: true })}${where}`;
   const footer = [
     ...showsAll ? [] : folded.flatMap(({ words }) => say(words)),
     ...folded.length > 0 && !showsAll ? [`To list them: ${all}`] : [],

@@ -266,8 +266,8 @@ projectStory(
 
     ada.install("claude", claude("echo 'Which port?' > .agentq-blocked"));
     await ada(`agentq queue enqueue night --id server 'Start a server'\n${run}`, 1);
-    const [report, ...others] = restOf("night-shift.md: In the morning");
-    for (const block of [`${report}; cat ~/night.html`, ...others]) {
+    const [status, report, ...others] = restOf("night-shift.md: In the morning");
+    for (const block of [status, `${report}; cat ~/night.html`, ...others]) {
       assert.match(await ada(block), /server/);
     }
   },
@@ -284,7 +284,7 @@ projectStory(
     await ada(`${check}printf -- '- [ ] Good\\n- [ ] Poor\\n' > TODO.md\n${next()}`);
     assert.equal(files(), null);
     await ben(`${check}echo 1 > meanwhile.txt; agentq submit -m Meanwhile`);
-    const [id] = /^poor-\w+/m.exec(await ada("agentq run night --status"));
+    const [id] = /poor-\w+/.exec(await ada("agentq run night --status Poor"));
     await ada(check + next().replace("ID", id));
     assert.deepEqual(files(), ["good", "meanwhile"]);
     assert.doesNotMatch(git(origin, "ls-tree", "--name-only", "main"), /TODO/);

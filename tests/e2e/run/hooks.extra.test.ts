@@ -87,7 +87,7 @@ scenario("a hook that lacks its program is skipped, until the agent installs it"
   setHook(world, "pre-commit", ".git/lint");
   for (const id of ["a", "b", "installs"]) await world.enqueue(id);
   const { stderr } = await world.startRun("--repairs", "0").done;
-  assert.equal(stderr.match(/: [ab]: the pre-commit hook is not applied/g)?.length, 1, stderr);
+  assert.equal(stderr.match(/: Do [ab]: the pre-commit hook is not applied/g)?.length, 1, stderr);
   assert.deepEqual(world.files(), ["a", "agentq.json", "b", "list"]);
 });
 

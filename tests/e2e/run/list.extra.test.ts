@@ -28,7 +28,8 @@ scenario(
     );
     const list = "# Plan\n- [x] Done\n- [ ] One\n- [ ] Two\n";
     const first = await runList(world, list);
-    assert.equal(first.stdout, "2 of 2 jobs landed\n", first.stderr);
+    assert.match(first.stdout, /: 2 of 2 jobs landed\n/, first.stderr);
+    assert.equal((await run(world.ada, ["run", "todo", "--status"])).stdout, first.stdout);
     assert.match(first.stderr, /^\S+: added: One\n\S+: added: Two$/m);
     const second = await runList(world, `${list}- [ ] Three\n`, otherMachine(world), "--json");
     assert.match(second.stderr, /: skipped, because it landed on \d{4}-.* UTC: Two$/m);
@@ -136,7 +137,8 @@ scenario("a cancelled job stays out of every night until it is retried by name",
   const { status, json } = await runList(world, list, world.ada, "--json");
   assert.deepEqual([status, json.jobs.map(({ state }) => state)], [1, ["landed", "removed"]]);
   assert.deepEqual((await runJson(world.ada, ["status"])).problems, []);
-  await world.follow(json.jobs[1].command);
+  assert.equal(json.jobs[1].command, null);
+  await runJson(world.ada, ["queue", "failed", "retry", "todo", "issue-2"]);
   assert.equal((await runList(world, list)).status, 0);
 });
 

@@ -178,7 +178,7 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   );
   const { ada } = world;
   for (const id of ["good", "bad", "late", "never"]) await world.enqueue(id);
-  const worker = world.startRun("--max-runs", "3");
+  const worker = world.startRun("--max-runs", "3", "--verbose");
   await gate.reached();
   const live = await runJson(ada, ["run", "night", "--status"]);
   assert.deepEqual(live.jobs.map((job) => job.stage), ["working", "waiting", "waiting", "waiting"]);
@@ -186,15 +186,17 @@ scenario("the night is shown while it runs and afterwards, and ends at its cap",
   gate.open();
   const { status, stderr } = await worker.done;
   assert.deepEqual([status, world.runs()], [1, ["good job", "bad job", "late job"]]);
-  assert.match(stderr, /^\[bad\] <b>words\\x07 of bad …$/m);
+  assert.match(stderr, /^\[Do bad\] <b>words\\x07 of bad …$/m);
 
   const table = (await run(ada, ["run", "night", "--status"])).stdout;
-  assert.match(table, /^good +landed +\w+ +1 +1 +\+0 -0 +- +Do good +<b>words\\x07 of good …$/m);
   assert.match(
     table,
-    /^bad +failed .*\d +- +Do bad +<b>words\\x07 of bad …\ngood .*\nlate +waiting .*\nnever +waiting /m,
+    /^failed +Do bad .*\n +exit status 65[^]*<b>words\\x07 of bad …\n.* bad\n\n/m,
   );
-  assert.match(table, /^bad: exit status 65.*\nlate: .* only 3 times$/m);
+  assert.match(
+    table,
+    /^landed +Do good +1 file +\+0 -0\nwaiting +Do late\n.* only 3 times\n[^]*Do never$/m,
+  );
   const backend = await openBackend(address);
   const settings = { repo: ada.dir, state: ada.state };
   const [bad] = (await runStatus(backend, "night", { ...settings, id: "ba" })).jobs;

@@ -37,8 +37,8 @@ scenario("it needs no clone and no settings, and shares jobs through the origin"
   assert.deepEqual(world.runs(), []);
   write(ada.env.HOME, ".gitconfig", "[user]\nname = Ada\nemail = ada@example.com\n");
   const { stdout, stderr } = await outside();
-  assert.equal(stdout, "1 of 1 job landed\n");
-  assert.match(stderr, /warning: a: .*check/);
+  assert.match(stdout, /: 1 of 1 job landed\n/);
+  assert.match(stderr, /warning: Do a: .*check/);
   assert.equal(world.show("a"), "a");
 });
 

@@ -100,7 +100,7 @@ scenario("another host knows a job's task by its token, whoever has made the com
   await worker.done;
   gate.open();
   const other = await run(makeAgent(world.origin, { env }), world.args([]));
-  assert.equal(other.stdout, "1 of 1 job landed\n", other.stderr);
+  assert.match(other.stdout, /: 1 of 1 job landed\n/, other.stderr);
   const messages = git(world.origin.dir, "log", "--format=%B", "main");
   assert.match(messages, /^Co-authored-by: .*\nJob-Stamp: \w{32}$/m);
 });
@@ -199,7 +199,7 @@ scenario("one id in two queues is two jobs", async () => {
   await world.enqueue("1", "Repair the login", "urgent");
   await world.enqueue("1");
   const { status, stdout } = await run(world.ada, world.args([]).with(1, "urgent,night"));
-  assert.match(stdout, /^1 in urgent failed[^]*^1 of 2 jobs landed/m);
+  assert.match(stdout, /1 of 2 jobs landed[^]*^failed +Repair the login[^]*retry urgent 1$/m);
   assert.equal(status, 1);
 });
 
