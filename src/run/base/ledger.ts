@@ -9,12 +9,15 @@ import { hash, randomBytes } from "../../platform/hash.ts";
 import { isProcessAlive, processIdentity } from "../../platform/process/host.ts";
 import { identitySchema } from "../../platform/process/identity-schema.ts";
 import { quietly } from "../../platform/quietly.ts";
-import type { Cost } from "../rules/run-end.ts";
+import { type Cost, DAY_MS } from "../rules/run-end.ts";
 
 const ledgerSchema = z.object({ owner: identitySchema, costs: z.array(z.nullable(z.number())) });
 
+const isOfThisNight = (path: string): boolean =>
+  Date.now() - (attempt(() => fs.statSync(path).mtimeMs) ?? 0) <= DAY_MS;
+
 export interface Ledger {
-  /** The costs of the runs on the same queues that have died. */
+  /** The costs of the runs on the same queues that have died in this night. */
   readonly inherited: readonly Cost[];
   write(costs: readonly Cost[]): void;
   /** The run has ended in order, so the next one gets a whole budget. */
@@ -33,7 +36,7 @@ export function openLedger(directory: string, queues: readonly string[]): Ledger
       return ledger && isProcessAlive(ledger.owner) !== "alive" ? [{ path, ...ledger }] : [];
     });
   return {
-    inherited: dead.flatMap(({ costs }) => costs),
+    inherited: dead.filter(({ path }) => isOfThisNight(path)).flatMap(({ costs }) => costs),
     write(costs) {
       writingTo(folder, () => fs.mkdirSync(folder, { recursive: true, mode: 0o700 }));
       replaceFileDurable(own, JSON.stringify({ owner: processIdentity(), costs }));

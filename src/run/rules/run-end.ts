@@ -3,6 +3,9 @@ import type { Wait } from "./decide.ts";
 import type { Excuse } from "./limit.ts";
 import { isQueued, newestTicket, type Task } from "./task.ts";
 
+/** A pause of this length, in which no job began or ended, separates two nights. */
+export const DAY_MS: number = 8 * 3600_000;
+
 /** In dollars. It is null for a start that was killed, or has ended without saying. */
 export type Cost = number | null;
 

@@ -1,8 +1,6 @@
 /** Tells the latest night from earlier ones. */
+import { DAY_MS } from "../rules/run-end.ts";
 import type { Entry } from "./listing.ts";
-
-/** A pause of this length, in which no job began or ended, separates two nights. */
-const DAY_MS = 8 * 3600_000;
 
 /** When the latest night of these jobs began, as far as this machine's records show. */
 export function startOfNight(entries: readonly Entry[]): number {

@@ -27,6 +27,7 @@ const REFUSED = [
   "npm test && npm publish",
   `cargo test >${home}/outside`,
   `git log --output=${home}/outside`,
+  `git log -1 "--output" ${home}/outside`,
 ];
 
 let commands: string[] = [];

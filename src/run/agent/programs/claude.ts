@@ -85,7 +85,7 @@ function hookFor({ clone, checks }: Start): object {
 function command(start: Start): { args: string[] } {
   const { clone, checks } = start;
   const settings = readSettings(clone, SETTINGS, JSON.parse, settingsSchema);
-  readSettings(clone, LOCAL_SETTINGS, JSON.parse, settingsSchema);
+  readSettings(clone, LOCAL_SETTINGS, (text) => JSON.parse(text.trim() || "{}"), settingsSchema);
   readSettings(clone, SERVERS, JSON.parse, z.object({}));
   const allowed = commandsOf(checks)
     .map(({ text, takesArguments }) => ruleFor(text, takesArguments ? " *" : ""));

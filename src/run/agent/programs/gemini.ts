@@ -54,11 +54,11 @@ const patternOf = (command: string): string =>
 
 /** Its priorities are the lowest, so that the rules of the project and the user win. */
 function policyFor(checks: readonly string[]): string {
-  const commands = commandsOf([...checks, ...READING_GIT]);
+  const commands = commandsOf(checks);
   const prefixes = commands.filter(({ takesArguments }) => takesArguments).map(({ text }) => text);
   const shell = { toolName: SHELL, decision: "allow", priority: 0 };
   const rule = [
-    // It does not confine a redirection to the clone. So there may be only those of the checks, and 2>&1.
+    // It does not confine a redirection to the clone. So there may be only those of the checks, and some that touch no file.
     ...[...checks, ...commands.map(({ text }) => text)].map((exact) => ({
       ...shell,
       commandRegex: `${patternOf(exact.trim())}"`,
@@ -67,11 +67,23 @@ function policyFor(checks: readonly string[]): string {
     })),
     ...prefixes.map((prefix) => ({
       ...shell,
-      commandRegex: String.raw`${patternOf(prefix)} [^<>"\\]*2>&1[^<>"\\]*"`,
+      commandRegex: String.raw`${
+        patternOf(prefix)
+      } [^<>]*(?:2>&1|[<>] ?/dev/null|> ?/dev/null 2>&1)(?: [^<>"\\]*"|")`,
       allowRedirection: true,
     })),
-    { ...shell, commandPrefix: prefixes },
-    { ...shell, commandRegex: "git (?:diff|log) .*--output[= ]", decision: "deny", priority: 1 },
+    ...prefixes.length > 0 ? [{ ...shell, commandPrefix: prefixes }] : [],
+    // With other arguments, git would read or write any file.
+    ...READING_GIT.flatMap((git) => [
+      { ...shell, commandRegex: `${git}"` },
+      { ...shell, commandRegex: String.raw`${git} [\w@+.,/~^:=% -]*(?:"|&&|\|)` },
+      {
+        ...shell,
+        commandRegex: String.raw`${git}[^"]*(?:--out|--no-index| /| ~|\.\./)`,
+        decision: "deny",
+        priority: 1,
+      },
+    ]),
     // It does not confine these to the clone, so they get only plain relative paths.
     { ...shell, commandRegex: String.raw`(?:mv|rm|mkdir) [\w@+.,/ -]+(?:"|&&)` },
     {

@@ -25,7 +25,8 @@ export const BY_STATUS: ReadonlyMap<number, Verdict> = new Map<number, Verdict>(
   [403, { kind: "login" }],
   [404, { kind: "login", problem: "the agent cannot find its model" }],
   [413, { kind: "failed" }],
-  ...[429, 502, 503, 504, 529].map((status) => [status, LIMIT] as const),
+  // A gateway's error may come from one job's request, so it is not among these.
+  ...[429, 503, 529].map((status) => [status, LIMIT] as const),
 ]);
 
 /** Receives what the program reports along the way. No text is redacted yet. */
