@@ -155,8 +155,8 @@ scenario("a job that waits pushes nothing, and starts once its parent has landed
 scenario("the listed id of a line undoes its job", async () => {
   const world = await night("touch work");
   await world.follow("echo 'Add a file' | agentq queue enqueue night --lines");
-  const { stdout } = await run(world.ada, ["run", "night", "--status"]);
-  const [, id] = /^([a-z][a-z\d]{11}) +waiting .* Add a file$/m.exec(stdout) ?? assert.fail(stdout);
+  const { stdout } = await run(world.ada, ["run", "night", "--status", "Add a file"]);
+  const [, id] = / -- night ([a-z][a-z\d]{11})$/m.exec(stdout) ?? assert.fail(stdout);
   await world.run();
   await runJson(world.ada, ["revert", "--key", id]);
   assert.deepEqual(world.files(), ["agentq.json", "list"]);

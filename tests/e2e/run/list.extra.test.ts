@@ -147,7 +147,7 @@ scenario("a preview says what each item would do, and changes nothing", async ()
   assert.equal((await runList(world, "One", world.ada, "--dry-run")).status, 0);
   assert.equal((await run(world.ada, ["queue", "ls"])).stdout, "night\n");
   await runList(world, "- [ ] One\n- [ ] Two\n- [ ] Three\n", world.ada, "--max-runs", "2");
-  const list = "- [ ] One\n- [ ] Two\n  More\n- [x] Three\n- [ ] Four\n";
+  const list = "- [ ] One\n- [ ] Two\n  - [ ] More\n- [x] Three\n- [ ] Four\n";
   const { json } = await runList(world, list, world.ada, "--dry-run", "--json");
   assert.deepEqual(json.items.map(({ line, title, action }) => `${line} ${title} ${action}`), [
     "1 One skip",

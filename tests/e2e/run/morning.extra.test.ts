@@ -39,7 +39,7 @@ for (const method of ["merge", "squash", "rebase"]) {
     const { stdout } = await run(world.ada, world.args([]));
     assert.match(
       stdout,
-      /^Worth a look:\n {2}weakens: changed only after a failed check: test\.txt$/m,
+      /^landed ! +Do weakens .*\n +changed only after a failed check: test\.txt$/m,
     );
     const { jobs } = await runJson(world.ada, ["run", "night", "--status"]);
     assert.deepEqual(
@@ -56,7 +56,10 @@ for (const method of ["merge", "squash", "rebase"]) {
       ],
     );
     const table = (await run(world.ada, ["run", "night", "--status"])).stdout;
-    assert.match(table, /^JOB .*\nasks +needs a person .*\nweakens +landed +\w+ +2 +2 +\+1 -1 /);
+    assert.match(
+      table,
+      /\n\nneeds a person +Do asks [^]*\n\nlanded ! +Do weakens +2 files +\+1 -1\n/,
+    );
     const one = (await run(world.ada, ["run", "night", "weakens", "--status"])).stdout;
     assert.match(one, /modified test\.txt \(\+1 -1\)[^]*I have added it\.[^]*All tests pass\./);
   });
@@ -106,7 +109,7 @@ scenario("a job is undone and sent back with a note, twice, by its id", async ()
 scenario("a dead letter that a person has landed and reverted is sent back", async () => {
   const world = await night(`case $text in
     *"was then reverted"*"Only the work"*) touch work ;;
-    *) touch work; echo >> agentq.json ;;
+    *) touch work; echo '{"verify": ":"}' > agentq.json ;;
   esac`);
   await world.enqueue("a");
   await follow(world, (await world.run(1)).a.command);

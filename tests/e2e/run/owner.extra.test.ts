@@ -127,7 +127,7 @@ scenario("jobs at a limit are shown at once", async () => {
   await gate.reached();
   const why = "the agent fails on every job, .* UTC: exit status 1: Limit reached";
   const table = (await run(world.ada, ["run", "night", "--status"])).stdout;
-  assert.match(table, new RegExp(`^[ab] +waiting .* Limit reached$[^]*^[ab]: ${why}$`, "m"));
+  assert.match(table, new RegExp(`^waiting +Do [ab] .*\\n +${why}$`, "m"));
   const { problems } = await runJson(world.ada, ["status"]);
   assert.deepEqual(problems.map(({ code }) => code), ["job-waiting"]);
   assert.match(problems[0].message, new RegExp(`\\(Do [ab]\\): waiting: ${why}`));
