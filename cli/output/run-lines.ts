@@ -11,7 +11,7 @@ import { truncate } from "./table.ts";
 const MAX_MARKED = 10;
 const MIN_TEXT = 20;
 
-export const titleOf = ({ title }: JobReport): string => title ?? "(no title)";
+export const titleOf = ({ title, id }: JobReport): string => title ?? id;
 
 export const linesChanged = ({ added, removed }: { added: number; removed: number }): string =>
   `+${added} -${removed}`;

@@ -24,6 +24,7 @@ export function describeOneJob(job: JobReport, actions: readonly Action[], now: 
     time === null ? null : `${shortAge(time, now)} ago`;
   const list = (items: readonly string[]): string => items.map(escapeLine).join("\n");
   const fields = {
+    "Queue": job.queue,
     "Reason": job.reason,
     "Failure": job.failure,
     "Look at": list(job.marks.map((mark) => describeMark(mark, Infinity))),

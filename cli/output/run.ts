@@ -35,6 +35,7 @@ interface Layout {
   /** The width of the states' column. */
   readonly indent: number;
   readonly where: string;
+  readonly namesQueues: boolean;
   readonly titles: ReadonlyMap<string, string>;
   /** By the id of the job that they wait for. */
   readonly followers: ReadonlyMap<string | null, readonly JobReport[]>;
@@ -74,10 +75,11 @@ function describeJob(job: JobReport, layout: Layout): string[] {
   const isMarked = job.state === "landed" && marks.length > 0;
   const lead = (STATE_WORDS[job.state] + (isMarked ? " !" : "")).padEnd(indent);
   const starts = job.runs > 1 && !job.isDone ? [counted(job.runs, "start")] : [];
+  const title = titleOf(job) + (layout.namesQueues ? ` (${job.queue})` : "");
   const explanation = withTitles(explanationOf(job), (id) => titles.get(id));
   const command = answerOf(job, where);
   return [
-    row(lead, titleOf(job), factsOf(job, ...starts), columns),
+    row(lead, title, factsOf(job, ...starts), columns),
     ...explanation === "" ? [] : wrapped(blank, explanation, columns),
     // A rule is copied, as a command is.
     ...marks.flatMap((mark) =>
@@ -90,11 +92,11 @@ function describeJob(job: JobReport, layout: Layout): string[] {
   ];
 }
 
-function describeJobs(
-  jobs: readonly JobReport[],
-  { where, showsAll, jobs: all }: Morning,
-  columns: number,
-): string[] {
+const statusCommand = ({ queue, where }: Morning, flags: { all?: boolean } = {}): string =>
+  spell("run", queue, { status: true, ...flags }) + where;
+
+function describeJobs(jobs: readonly JobReport[], morning: Morning, columns: number): string[] {
+  const { queue, where, showsAll, jobs: all } = morning;
   const followers = groupBy(jobs, ({ waitsFor }) => waitsFor);
   const heads = jobs.filter(({ waitsFor }) => waitsFor === null);
   const below = new Set(heads.flatMap((job) => followersOf(job, { followers })));
@@ -106,17 +108,20 @@ function describeJobs(
   const layout: Layout = {
     columns,
     where,
+    namesQueues: queue.includes(","),
     indent: rows.reduce((most, { state }) => Math.max(most, STATE_WORDS[state].length), 8) + 2,
     titles: new Map(all.map((job) => [job.id, titleOf(job)])),
     followers: groupBy([...below], ({ waitsFor }) => waitsFor),
   };
-  const waiting = rows.filter(({ state }) => state === "waiting");
+  const waiting = rows.filter(({ state, reason }) => state === "waiting" && reason === null);
   const hidden = new Set(showsAll ? [] : waiting.slice(MAX_WAITING));
   const linesOf = (some: JobReport[]): string[] => some.flatMap((job) => describeJob(job, layout));
   return paragraphs([
     linesOf(rows.filter(needsAnswer)),
     linesOf(rows.filter((job) => !needsAnswer(job) && !hidden.has(job))),
-    hidden.size > 0 ? [`${hidden.size} more are waiting.`] : [],
+    hidden.size > 0
+      ? [`To list ${hidden.size} more that wait: ${statusCommand(morning, { all: true })}`]
+      : [],
   ]);
 }
 
@@ -134,11 +139,13 @@ function headingOf(queue: string, branch: string | undefined, jobs: readonly Job
 }
 
 export function describeMorning(morning: Morning, columns: number): string {
-  const { queue, jobs, where, showsAll } = morning;
+  const { queue, jobs, showsAll } = morning;
   const aside = jobs.filter(({ isSetAside }) => isSetAside);
   const recent = jobs.filter(({ isRecent, isSetAside }) => isRecent && !isSetAside);
-  const earlier = jobs.filter(({ isRecent, isSetAside }) => !isRecent && !isSetAside);
-  const branch = [...earlier, ...recent].findLast((job) => job.branch !== null)?.branch ??
+  // What still needs a person is never folded, because it may be why the run has failed.
+  const left = jobs.filter((job) => !job.isRecent && needsAnswer(job));
+  const earlier = jobs.filter((job) => !job.isRecent && !job.isSetAside && !needsAnswer(job));
+  const branch = [...earlier, ...left, ...recent].findLast((job) => job.branch !== null)?.branch ??
     undefined;
   const say = (text: string): string[] => wrapped("", text, columns);
   const folded = [
@@ -149,11 +156,13 @@ export function describeMorning(morning: Morning, columns: number): string {
       ? [{ words: `Set aside: ${counted(aside.length, "job")}.`, some: aside }]
       : [],
   ];
-  const all = `${spell("run", queue, { status: true, all: true })}${where}`;
   const footer = [
     ...showsAll ? [] : folded.flatMap(({ words }) => say(words)),
-    ...folded.length > 0 && !showsAll ? [`To list them: ${all}`] : [],
-    ...recent.some(needsAnswer) ? say("To give up a job of a list, tick its box.") : [],
+    ...folded.length > 0 && !showsAll
+      ? [`To list them: ${statusCommand(morning, { all: true })}`]
+      : [],
+    ...jobs.some(needsAnswer) ? say("To give up a job of a list, tick its box.") : [],
+    ...jobs.some(needsAnswer) ? [`For a job's log: ${statusCommand(morning)} TITLE`] : [],
     ...recent.some(({ changes }) => changes?.fileCount)
       ? [`For the diffs: ${spell("report", { branch })} --out ~/night.html`]
       : [],
@@ -161,6 +170,9 @@ export function describeMorning(morning: Morning, columns: number): string {
   return paragraphs([
     say(headingOf(queue, branch, recent)),
     describeJobs(recent, morning, columns),
+    left.length > 0
+      ? [...say("Left from earlier nights:"), ...describeJobs(left, morning, columns)]
+      : [],
     ...showsAll
       ? folded.map(({ words, some }) => [...say(words), ...describeJobs(some, morning, columns)])
       : [],

@@ -88,7 +88,7 @@ test("only a command has an id, or is wider than the terminal", () => {
 test("--all lists what is folded, with no command for a job that is set aside", () => {
   assert.match(
     morning(80, { showsAll: true }),
-    /retry night add-humanize\n[^]*Drop tableize.*\n\n/,
+    /Add titleize[^]*Drop tableize.*\n\n/,
   );
 });
 

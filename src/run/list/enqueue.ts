@@ -117,7 +117,9 @@ export async function enqueueList(
     listed.set(item.id, { ...item, verdict: HAS_SECRET });
   }
   for (const { id, title, action, reason } of previewOf(survey, aside)) {
-    const text = `${DONE[action]}${reason === null ? "" : `, because ${reason}`}: ${title}`;
+    const text = `${DONE[action]}${
+      reason === null ? "" : `, because ${reason.split("\n", 1)[0]}`
+    }: ${title}`;
     onProgress?.({ kind: "list", id, text });
   }
   return survey;

@@ -199,7 +199,10 @@ scenario("one id in two queues is two jobs", async () => {
   await world.enqueue("1", "Repair the login", "urgent");
   await world.enqueue("1");
   const { status, stdout } = await run(world.ada, world.args([]).with(1, "urgent,night"));
-  assert.match(stdout, /1 of 2 jobs landed[^]*^failed +Repair the login[^]*retry urgent 1$/m);
+  assert.match(
+    stdout,
+    /1 of 2 jobs landed[^]*^failed +Repair the login \(urgent\)[^]*retry urgent 1$/m,
+  );
   assert.equal(status, 1);
 });
 
