@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import fs from "node:fs";
 import { test } from "node:test";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { redirectedPaths } from "../../../src/landing/checks/checkouts/search-paths.ts";
@@ -7,7 +8,7 @@ import { parseBranchConfig } from "../../../src/landing/settings/branch-config.t
 import type { Check } from "../../../src/landing/settings/types.ts";
 import { git, tempDir, write } from "../../helpers/git.ts";
 
-test("only a run without a Python install borrows the clone's environment", () => {
+test("a run with a Python install borrows only the interpreter and installers, or a conda prefix", () => {
   const top = tempDir();
   git(top, "init", "-q");
   write(top, ".venv/pyvenv.cfg", "");
@@ -24,5 +25,16 @@ test("only a run without a Python install borrows the clone's environment", () =
   for (const install of ["pip install -r requirements.txt", "cd api && uv sync"]) {
     assert.equal(pathWith(install), "/usr/bin");
   }
+
+  const base = fs.realpathSync(tempDir());
+  write(base, "python3.13", "");
+  fs.symlinkSync(`${base}/python3.13`, `${top}/.venv/bin/python3`);
+  write(top, ".venv/bin/uv", "");
+  const [lent] = pathWith("uv sync").split(":");
+  assert.deepEqual(fs.readdirSync(lent).sort(), ["python3", "uv"]);
+  assert.equal(fs.readlinkSync(`${lent}/python3`), `${base}/python3.13`);
+
+  write(top, ".venv/conda-meta/history", "");
+  assert.equal(pathWith("uv sync"), PATH);
   clone.close();
 });

@@ -1,4 +1,4 @@
-/** Lends the ignored tools that belong to a tracked folder of the `PATH`, without the clone's sources beside them. */
+/** Lends some of the tools in a folder of the `PATH`, without the clone's sources or packages beside them. */
 import fs from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../../git/files.ts";
@@ -11,7 +11,7 @@ export interface Found {
   readonly moved: string;
   /** The top of the clone. */
   readonly top: string;
-  readonly kind: "source" | "untracked" | "packages" | "environment";
+  readonly kind: "source" | "untracked" | "packages" | "environment" | "conda";
   isIgnored(path: string, isDirectory?: boolean): boolean;
 }
 
@@ -29,8 +29,18 @@ export function ignoredEntries({ real, top, isIgnored }: Found, scratch: string)
   if (names.some((name) => isIgnored(join(real, name)) && !statOf(name)?.isDirectory())) {
     return [real];
   }
+  return linkAll(names, (name) => join(real, name), scratch);
+}
+
+/** What an install needs of a virtual environment. Its Python is the one that it was made from, without its packages. */
+export function pythonInstallers({ real }: Found, scratch: string): string[] {
+  const names = namesIn(real).filter((name) => /^(python[\d.]*|uvx?|poetry)$/.test(name));
+  return linkAll(names, (name) => realPath(join(real, name)), scratch);
+}
+
+function linkAll(names: string[], targetOf: (name: string) => string, scratch: string): string[] {
   if (names.length === 0) return [];
   fs.mkdirSync(scratch, { recursive: true });
-  for (const name of names) fs.symlinkSync(join(real, name), join(scratch, name));
+  for (const name of names) fs.symlinkSync(targetOf(name), join(scratch, name));
   return [scratch];
 }

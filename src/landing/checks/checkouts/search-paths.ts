@@ -14,7 +14,7 @@ import type { Check } from "../../settings/types.ts";
 import { realPath } from "./checkouts.ts";
 import { editableTargets, foldersBehind } from "./editable-installs.ts";
 import { ignoredPaths, type IsIgnored, trackedPaths } from "./ignored-paths.ts";
-import { type Found, ignoredEntries } from "./lent-tools.ts";
+import { type Found, ignoredEntries, pythonInstallers } from "./lent-tools.ts";
 import { HOOK_VARIABLE, type Source, writeHook } from "./python-hook.ts";
 import { quietly } from "../../../platform/quietly.ts";
 import { addressOf } from "./shared-pool.ts";
@@ -70,13 +70,16 @@ export function redirectedPaths(
   function searched(path: string, name: string): string[] {
     const found = find(path);
     if (found === null) return [path];
+    if (found.kind === "conda") return [path];
     if (found.kind === "environment" && !installsEnvironment(request)) return [path];
     const { kind, real, moved, top } = found;
     if (kind === "untracked" || kind === "packages" && !installsPackages(request, moved)) {
       return [moved, path];
     }
     replaced.push({ variable: name === "PYTHONPATH" ? null : name, real, moved, top });
-    if (kind === "environment") return [];
+    if (kind === "environment") {
+      return name === "PATH" ? writingTo(scratch, () => pythonInstallers(found, newFolder())) : [];
+    }
     // An ignored module or header among the sources may be one that the task forgot to commit.
     if (kind === "packages" || name !== "PATH") return [moved];
     return [moved, ...writingTo(scratch, () => ignoredEntries(found, newFolder()))];
@@ -137,8 +140,11 @@ const installsEnvironment = ({ checks }: Redirection): boolean =>
 
 const isWorkTree = (folder: string): boolean => fs.existsSync(join(folder, ".git"));
 
+/** It holds compilers and libraries too, which no `install` supplies. */
+const isCondaPrefix = (folder: string): boolean => fs.existsSync(join(folder, "conda-meta"));
+
 const isEnvironment = (folder: string): boolean =>
-  ["pyvenv.cfg", "conda-meta"].some((name) => fs.existsSync(join(folder, name)));
+  isCondaPrefix(folder) || fs.existsSync(join(folder, "pyvenv.cfg"));
 
 /** What git knows about the paths of a work tree. */
 interface Rules {
@@ -189,6 +195,7 @@ function finderFor({ checkout, clone, url }: Redirection): (path: string) => Fou
     const moved = join(checkout, inside);
     function kindOf(): Found["kind"] {
       if (inside.split("/").includes("node_modules")) return "packages";
+      if (between.some(isCondaPrefix)) return "conda";
       if (between.some(isEnvironment)) return "environment";
       // A submodule may be empty in the checkout.
       if (between.some(isWorkTree)) return "untracked";
