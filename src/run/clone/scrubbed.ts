@@ -1,9 +1,8 @@
 /** Finds the files that a job would lack because `scrub` has taken them out of its commits. */
-import { join } from "node:path";
+import { basename, join } from "node:path";
 import { readIndex } from "../../git/index/index-file.ts";
 import { expandTree } from "../../git/index/tree-leaves.ts";
 import { parseCommit } from "../../git/objects/commit.ts";
-import { MODE } from "../../git/objects/tree.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import { headTree } from "../../git/worktree/status.ts";
 import { collectChanges } from "../../landing/clone/working-copy/changes.ts";
@@ -11,7 +10,7 @@ import { openWorkingCopy } from "../../landing/clone/working-copy/state.ts";
 import { readMoves } from "../../landing/integrate/provenance/moves.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 
-/** Those that the agent has neither deleted, ignored nor made harmless, as byte strings. Folders of packages and bytecode do not count. */
+/** Those that the agent has neither deleted, ignored nor made harmless, as byte strings. Python's bytecode does not count. */
 export function keptAfterScrub(clone: Repository): string[] {
   const { objects, gitDir } = clone;
   const scrubbed = readMoves(clone).filter(({ is }) => is === "scrub")
@@ -24,6 +23,7 @@ export function keptAfterScrub(clone: Repository): string[] {
     onBlob() {},
   });
   const trees = treePaths(objects);
-  const isFile = (mode: number): boolean => mode !== 0 && mode !== MODE.tree;
-  return leftOut.filter((path) => scrubbed.some((tree) => isFile(trees.at(tree, path).mode)));
+  return leftOut.filter((path) =>
+    basename(path) !== "__pycache__" && scrubbed.some((tree) => trees.at(tree, path).mode !== 0)
+  );
 }

@@ -60,6 +60,15 @@ scenario(
   },
 );
 
+scenario("no job lands without a folder that its agent keeps", async () => {
+  const world = await night("mkdir -p icons; touch page $(seq -f icons/%g.svg 1001)");
+  await world.enqueue("icons");
+  const { icons } = await world.run(1);
+  assert.equal(icons.state, "needs-person");
+  assert.match(icons.reason, /has kept icons/);
+  assert.deepEqual(world.files(), ["agentq.json", "list"]);
+});
+
 scenario("no job lands without a file that its agent keeps", async () => {
   const world = await night(`touch $id; case $id:$round in
     library:*) cp /bin/true lib.so ;;
