@@ -485,7 +485,7 @@ since("0.18.0")("alert: the hook names the task that was not queued again, once"
   assert.equal(String(run(["hook"], { input: HOOK_EVENT })), "");
 });
 
-since("0.18.0")("rewinds: a lander lets the worktree empty its own list", (version) => {
+since("0.18.0", "0.19.0")("rewinds: a lander lets the worktree empty its own list", (version) => {
   const { dir, json } = unpack(`${version}/rewinds`);
 
   assert.equal(json(["wait", "2", "--remote", "/mnt/origin.git"]).outcome, "landed");

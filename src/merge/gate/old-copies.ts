@@ -13,9 +13,6 @@ import { lossesIn } from "./losses.ts";
 import { isMoved } from "./merges.ts";
 import type { RecordedLanding } from "./undone.ts";
 
-/** A submitter's clone can name the finding beforehand. */
-export const oldCopyId = (path: string, blob: Oid): string => findingId([path, blob], []);
-
 /**
  * @param change what the candidate does to a file of the tip
  * @param tree what the branch would have after this landing
@@ -60,7 +57,7 @@ export function findOldCopy(
   const [from, to] = [moves[oldest]!.tip, moves[0]!.landed].map((oid) => oid.slice(0, 12));
   return [{
     rule: 5,
-    id: oldCopyId(path, proposed.oid),
+    id: findingId([path, proposed.oid], []),
     paths: [path],
     summary:
       "the candidate has an old copy of this file, without the changes of several landings up to",

@@ -103,14 +103,6 @@ test("an old copy in a new, shallow clone is refused", () =>
     assert.match(await ada(`${copy}; save Help help; agentq submit`, 1), /old copy/);
   }));
 
-test("a landing of the worktree's own excuses no old copy that lacks a colleague's", () =>
-  withWorld(async ({ ada, ben }) => {
-    await ada("save Start list; git push");
-    await ben("git pull -q; echo cart | tee cart >> list; agentq submit -m Cart");
-    await ada("agentq sync; echo login | tee login >> list; agentq submit -m Login");
-    assert.match(await ada("echo Start > list; save Help help; agentq submit", 1), /old copy/);
-  }));
-
 test("an untracked leftover stops a submit once, and a staged or committed one lands", () =>
   withWorld(async ({ ada, files }) => {
     const work = "echo 1 > one; cp main.c main.c.bak; cp /bin/true a.out";
@@ -142,7 +134,7 @@ test("a checkout with CRLF stops a commit, but a file that was converted by hand
     assert.equal(git(origin, "diff", "--name-only", "main~", "main"), "other");
   }));
 
-test("an old copy of a file is refused, but not from the worktree that made the changes", () =>
+test("an old copy of a file is refused, even from the worktree that made the changes", () =>
   withWorld(async ({ ada, ben, origin }) => {
     await ada("save Start list; git push");
     await ben("git pull -q");
@@ -153,7 +145,9 @@ test("an old copy of a file is refused, but not from the worktree that made the 
     const repair = /git diff --binary [^`]*/.exec(stopped)![0];
     await ada(`${repair}; agentq submit -m Help`);
     assert.equal(git(origin, "show", "main:list"), "Start\none\ntwo");
-    await ben("agentq sync; echo Start > list; save Fix fix; agentq submit");
+    const own = await ben("agentq sync; echo Start > list; save Fix fix; agentq submit", 1);
+    assert.match(own, /old copy/);
+    await ben(/agentq submit --accept [^`\n]*/.exec(own)![0]);
     assert.equal(git(origin, "show", "main:list"), "Start");
   }));
 

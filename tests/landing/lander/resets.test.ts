@@ -6,7 +6,6 @@ import { commitsBetween } from "../../../src/git/history/history.ts";
 import { openRepository } from "../../../src/git/repository/repository.ts";
 import { amendedVersions } from "../../../src/landing/integrate/provenance/later-versions.ts";
 import { resetsOntoNewerTip } from "../../../src/landing/integrate/provenance/resets.ts";
-import { ownRewinds } from "../../../src/landing/integrate/provenance/own-rewinds.ts";
 import { checkRebases } from "../../../src/merge/gate/rebases.ts";
 import { gitEnv, makeRepo } from "../../helpers/git.ts";
 
@@ -73,18 +72,6 @@ test("the deletion of a landing's only file passes after a hard reset", () =>
   assert.deepEqual(judge("echo oops > stray", "git reset --hard main; rm stray; save"), {
     ok: true,
   }));
-
-test("a rewind is its own only if the worktree has made the changes since", () => {
-  const rewound = (script) => {
-    const { clone, tip: upstream, candidate } = cloneAfter(
-      "echo one >> app; save One; echo two >> app",
-      `${script}; git reset --hard main; git checkout main~2 app; save`,
-    );
-    return ownRewinds(clone, [candidate], { candidate, upstream }).map(([path]) => path);
-  };
-  assert.deepEqual(rewound("true"), ["app"]);
-  assert.deepEqual(rewound("rm .git/logs/HEAD"), []);
-});
 
 const RECOMMITS = {
   "without a file": ["git reset --soft HEAD~; git rm -f debug; save Other", 1],

@@ -58,7 +58,6 @@ function ticketMessage(draft: Draft, number: number, tip: Oid | null, lists: Lis
       ...(draft.replaces && { replaces: { ...draft.replaces } }),
       ...(draft.base && { base: draft.base }),
       ...(draft.repeats && { repeats: true }),
-      ...(draft.rewinds && { rewinds: draft.rewinds }),
       ...(draft.includes?.length && { includes: [...draft.includes] }),
       ...(draft.task && { task: draft.task, shared: true }),
       ...sharingOf(draft),

@@ -81,7 +81,6 @@ const recordSchema = z.object({
   replaces: z.optional(z.object({ ticket: count, candidate: oid })),
   base: z.optional(oid),
   repeats: flag,
-  rewinds: z.optional(list),
   subject: z.optional(upTo(MAX_TITLE_BYTES)),
   author: z.optional(upTo(MAX_TITLE_BYTES)),
   worktree: z.optional(upTo(MAX_TITLE_BYTES)),

@@ -16,7 +16,7 @@ export type TicketFlags = Pick<
 /** What the clone knows about the candidate, and about where it comes from. */
 type Source = Pick<
   Terms,
-  "task" | "replaces" | "base" | "repeats" | "rewinds" | "subject" | "author" | "worktree" | "body"
+  "task" | "replaces" | "base" | "repeats" | "subject" | "author" | "worktree" | "body"
 >;
 
 /** What other clones need in order to report and finish the task. */
@@ -122,7 +122,6 @@ export function termsOf(request: SubmitRequest) {
     ...(replaces && { replaces }),
     ...(request.base && { base: request.base }),
     ...(request.repeats && { repeats: true }),
-    ...(request.rewinds && { rewinds: request.rewinds }),
     ...(subject && { subject }),
     ...(author && { author }),
     ...(worktree && { worktree }),
@@ -138,12 +137,11 @@ export function termsOf(request: SubmitRequest) {
 
 /** The fields that say what the clone knows about the candidate's history. Those that are not set are left out. */
 export function historyOf(
-  { base, repeats, rewinds, replaces, includes, task, after, follows }: SubmitRequest,
+  { base, repeats, replaces, includes, task, after, follows }: SubmitRequest,
 ): Partial<SubmitRequest> {
   return {
     ...(base && { base }),
     ...(repeats && { repeats }),
-    ...(rewinds && { rewinds }),
     ...(replaces && { replaces }),
     ...(includes && { includes }),
     ...(task && { task }),
