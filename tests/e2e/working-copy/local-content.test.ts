@@ -127,7 +127,8 @@ test("a checkout with CRLF stops a commit, but a file that was converted by hand
     await ada("save Start list other; git push; rm list; git -c core.autocrlf=true checkout list");
     await ada("touch -t 202001010000 list; git -c core.autocrlf=true add list; touch list new");
     const stopped = await ada("agentq submit -m New", 2);
-    await ada(`${/git config .*/.exec(stopped)![0]}; agentq submit -m New`);
+    const check = "--verify-cmd 'grep -qx Start list'";
+    await ada(`${/git config .*/.exec(stopped)![0]}; agentq submit -m New ${check}`);
     assert.equal(git(origin, "diff", "--name-only", "main~", "main"), "new");
     await ada("git config core.autocrlf false; rm list; git checkout list");
     await ada("printf 'Start\\r\\n' > other; agentq submit -m Convert");

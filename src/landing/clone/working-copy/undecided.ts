@@ -87,7 +87,7 @@ function questionsOn(
     paths: converted,
     problem: `Only CRLF line endings differ in ${listPaths(converted)}.`,
     answers: [
-      "If git on Windows has checked these files out, run: git config core.autocrlf true",
+      "If git on Windows has checked these files out, run: git config core.autocrlf input",
       `If the branch should have CRLF, run: ${gitAdd(converted)}`,
     ],
   }, {
