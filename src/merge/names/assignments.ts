@@ -5,12 +5,16 @@
 import { groupBy } from "../../platform/group-by.ts";
 import { claimsOf, type Entry, type Identity, STATEMENT_CLAIM } from "./outline.ts";
 
-/** @param target `exports.a` or `A.prototype.a` */
-export function assignedFunction(target: string): Identity {
-  const parts = target.split(".");
-  const [owner, name] = [parts[0]!, parts.at(-1)!];
-  const claims = claimsOf(name).map((claim) => `${claim} of ${owner}`);
-  return { kind: "definition", key: target, claims, assigns: { owner, name } };
+/** @param chain `exports.a`, `A.prototype.a` or `A.prototype.a = A.prototype.b` */
+export function assignedFunction(chain: string): Identity {
+  const assigns = chain.split(/ ?= ?/).map((target) => {
+    const parts = target.split(".");
+    return { target, owner: parts[0]!, name: parts.at(-1)! };
+  });
+  const claims = assigns.flatMap(({ owner, name }) =>
+    claimsOf(name).map((claim) => `${claim} of ${owner}`)
+  );
+  return { kind: "definition", key: chain, claims, assigns };
 }
 
 /** Statements, values and classes take effect while the file loads. The body of a function does not. */
@@ -41,15 +45,17 @@ export function reviewAssignments(
   });
   const mentionsOf = groupBy(oldMentions, ({ word }) => word);
   const inBase = groupBy(base, ({ key }) => key);
-  const inSide = groupBy(side, ({ key }) => key);
+  const inSide = groupBy(side.flatMap(({ assigns }) => assigns ?? []), ({ target }) => target);
 
   function isDisputed({ key, text, assigns }: Entry): boolean {
     if (assigns === undefined || oldTexts.has(text)) return false;
-    if (inSide.get(key)!.length > 1) return true;
+    if (assigns.some(({ target }) => inSide.get(target)!.length > 1)) return true;
     const isEdit = inBase.has(key);
     if (isEdit) return false;
-    const mayExist = mentionsOf.get(assigns.name)?.some(({ beside }) => beside.has(assigns.owner));
-    return mayExist || changedWords.has(assigns.owner);
+    return assigns.some(({ owner, name }) => {
+      const mayExist = mentionsOf.get(name)?.some(({ beside }) => beside.has(owner));
+      return mayExist || changedWords.has(owner);
+    });
   }
   return side.map((entry) => isDisputed(entry) ? { ...entry, kind: "statement" } : entry);
 }

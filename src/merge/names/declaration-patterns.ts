@@ -15,8 +15,9 @@ const ARROW = /(?:(?:<.*?> ?)?\(\) ?(?::.*?)?|[\w$]+ ?)=>(?![^,]*,.*=(?!>))[^;]*
 /** `function a(): T {}`, but not `function () {}()` */
 const FUNCTION = /function\b[^(]*\(\) ?(?::[^=;]*)?\{\}/;
 const EQUALS_FUNCTION = join(/= ?(?:async ?)?/, either(ARROW, FUNCTION), /;?$/);
-/** `exports.a`, with or without `module.`, and `A.prototype.a`. A comma would begin another expression. */
-const ASSIGNED_NAME = /^(?!.*,)(?:module\.(?=exports\.))?((?:exports|[\w$]+\.prototype)\.[\w$]+) ?/;
+/** `exports.a`, with or without `module.`, and `A.prototype.a = A.prototype.b`. A comma would begin another expression. */
+const ASSIGNED_NAME =
+  /^(?!.*,)(?:module\.(?=exports\.))?((?:[\w$]+\.prototype\.[\w$]+ ?= ?)*(?:exports|[\w$]+\.prototype)\.[\w$]+) ?/;
 const scriptBindings = (start: RegExp): Patterns => ({
   function: join(start, TYPED_NAME, EQUALS_FUNCTION),
   value: join(start, TYPED_NAME, /=(?!>)[^;]*;?$/),

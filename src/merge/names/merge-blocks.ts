@@ -190,11 +190,19 @@ function mergeChunk(
     : entries;
 }
 
-/** Whether both sides keep all entries of the base in their order, and add or change only members and definitions. */
+/** Whether both sides keep all entries of the base in their order, and add or change only members and definitions, with their doc comments. */
 function onlyAddsNames([base, ...sides]: Three<Numbered[]>): boolean {
   const inBase = byId(base);
-  function isAllowed({ id, kind, text, open }: Numbered): boolean {
+  const [inLeft, inRight] = [byId(sides[0]), byId(sides[1])];
+  const isAddedOnce = (id: string): boolean =>
+    !inBase.has(id) && inLeft.has(id) !== inRight.has(id);
+  function isAllowed({ id, kind, text, open }: Numbered, i: number, side: Numbered[]): boolean {
     if (kind === "member" || kind === "definition") return true;
+    // A blank line makes a doc comment an entry of its own.
+    const next = side[i + 1];
+    const isDoc = kind === "comment" && text.trimStart().startsWith("/**") &&
+      next?.kind === "definition";
+    if (isDoc && isAddedOnce(id) && isAddedOnce(next.id)) return true;
     return open ? inBase.has(id) : text === inBase.get(id)?.text;
   }
   return sides.every((side) => {

@@ -42,8 +42,8 @@ export interface Identity {
   readonly claims: readonly string[];
   /** Its position matters, but it runs nothing and holds no value. */
   readonly isInert?: boolean | undefined;
-  /** It assigns a function to the property `name` of `owner`, or of its prototype. */
-  readonly assigns?: { readonly owner: string; readonly name: string } | undefined;
+  /** It assigns a function to each `target`: the property `name` of `owner`, or of its prototype. */
+  readonly assigns?: readonly Readonly<Record<"target" | "owner" | "name", string>>[] | undefined;
 }
 
 export interface Entry extends Identity {
