@@ -18,6 +18,9 @@ const DEPENDENCY_FOLDER =
 const VIRTUAL_ENVIRONMENT = /^(.+)\/pyvenv\.cfg$/s;
 const BYTECODE = /^((?:.*\/)?__pycache__)\/[^/]+\.py[co]$/s;
 
+/** `a.bak`, `a.orig`, `a.rej`, `a~` and `.a.swp`. The groups make up `a`. */
+const BACKUP = /^(?:(.*)(?:\.bak|\.orig|\.rej|~)|(.*\/)?\.([^/]+)\.sw[op])$/s;
+
 const PRIVATE_AGENT_FILE =
   /(?:^|\/)(?:CLAUDE\.local\.md|\.claude\/(?:settings\.local\.json|scheduled_tasks\.lock)|\.codex\/auth\.json|\.gemini\/oauth_creds\.json|\.aider\.(?:chat\.history\.md|input\.history|tags\.cache[^/]*\/.+))$/;
 /** A sandbox keeps commands from creating these, by mounting over an empty file that it makes for the purpose. */
@@ -63,6 +66,10 @@ export function isSettingsFile(path: string): boolean {
 
 /** The folder of a file that Python has cached, or null. Bytecode in any other folder was put there on purpose. */
 export const bytecodeFolder = (path: string): string | null => BYTECODE.exec(path)?.[1] ?? null;
+
+/** The file that `path` is a backup of, or null if it is none. */
+export const originalOf = (path: string): string | null =>
+  BACKUP.exec(path)?.slice(1).join("") ?? null;
 
 export const isPrivateAgentFile = (path: string): boolean => PRIVATE_AGENT_FILE.test(path);
 

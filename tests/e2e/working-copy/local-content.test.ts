@@ -122,6 +122,14 @@ test("the guard refuses an editor's copy of an environment file", () =>
     assert.match(await ada("save Copy .env~; agentq submit", 1), /environment file/);
   }));
 
+test("a backup of a file that only the clone ignores stays private", () =>
+  withWorld(async ({ ada, files }) => {
+    const work = "echo local >> .git/info/exclude; echo 1 | tee one local local~";
+    assert.match(await ada(`${work}; agentq submit -m One`), /left out local~/);
+    assert.match(await ada("save Copy local~; agentq submit", 1), /backup of an ignored file/);
+    assert.deepEqual(files(), ["one"]);
+  }));
+
 test("a checkout with CRLF stops a commit, but a file that was converted by hand lands", () =>
   withWorld(async ({ ada, origin }) => {
     await ada("save Start list other; git push; rm list; git -c core.autocrlf=true checkout list");

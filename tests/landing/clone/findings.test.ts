@@ -53,6 +53,19 @@ const secret = dummy(24, 1);
 const many = (count, pathOf) =>
   Object.fromEntries(Array.from({ length: count }, (_, i) => [pathOf(i), `${i}`]));
 
+test("a backup is a finding only if its original is private", () => {
+  const before = { ".gitignore": "local.py\n*.log\nout/\n", "kept.log": "0" };
+  const added = (path) => found(before, { ...before, [path]: "1" });
+  for (
+    const path of ["local.py~", "a/local.py.bak", "a/.local.py.swp", ".local.py.swo", "a.log.orig"]
+  ) {
+    assert.deepEqual(added(path), [`${path}: a backup of an ignored file`]);
+  }
+  for (const path of ["main.py~", "kept.log.bak", "out/a.orig", "~", "a/.bak"]) {
+    assert.deepEqual(added(path), [], path);
+  }
+});
+
 test("a placeholder is no password", () => {
   const url = (password) => ({ a: ["postgresql:", `app:${password}@db:5432/app`].join("//") });
   for (

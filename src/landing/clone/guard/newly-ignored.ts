@@ -2,7 +2,7 @@
 import { orElse } from "../../../errors.ts";
 import { mergeBases } from "../../../git/history/history.ts";
 import { parseCommit } from "../../../git/objects/commit.ts";
-import { ignoreLookup } from "../../../git/paths/ignore.ts";
+import { ignoreLookup, type IgnoreRules } from "../../../git/paths/ignore.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { parentOf } from "../../../git/worktree/work-tree.ts";
 import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
@@ -30,7 +30,11 @@ export function newlyIgnored(
 
 function ignoresAt(objects: ObjectReader, commit: Oid): (path: string) => boolean {
   const { tree } = parseCommit(objects.read(commit).data, commit);
-  const rules = ignoreLookup({ files: treeFiles(objects, tree, ".gitignore") });
+  return fileTest(ignoreLookup({ files: treeFiles(objects, tree, ".gitignore") }));
+}
+
+/** Tests whether the rules ignore a file, or a folder above it. */
+export function fileTest(rules: IgnoreRules): (path: string) => boolean {
   const isIgnored = (path: string, isDirectory: boolean): boolean =>
     path !== "" && (isIgnored(parentOf(path), true) || rules.ignores(path, isDirectory));
   return (path) => isIgnored(path, false);

@@ -6,16 +6,16 @@ import type { TreeLeaf } from "../../../git/index/tree-leaves.ts";
 import { MODE } from "../../../git/objects/tree.ts";
 import { readPaths, writePaths } from "../../../git/worktree/path-list.ts";
 import type { WorkTree } from "../../../git/worktree/work-tree.ts";
+import { originalOf } from "../../../secrets/suspect-paths.ts";
 import { pathMatcher } from "../../settings/path-patterns.ts";
 import { secretSettingsIn } from "../../settings/secret-settings.ts";
 
 const ASKED = "AGENTQ_LEFTOVERS";
-const BACKUP = /(?:\.bak|\.orig|\.rej|~|(?:^|\/)\.[^/]+\.sw[op])$/;
 /** The first bytes of ELF, of Mach-O with 32 bits, 64 bits or several architectures, and of a program for Windows. */
 const NATIVE_PROGRAM = /^(?:7f454c46|c[ef]faedfe|cafebabe0000|4d5a..00)/;
 
 function isLeftover(files: WorkTree, { path, mode }: TreeLeaf): boolean {
-  if (BACKUP.test(path)) return true;
+  if (originalOf(path) !== null) return true;
   if (mode !== MODE.executable) return false;
   const start = Buffer.alloc(6);
   return NATIVE_PROGRAM.test(start.toString("hex", 0, files.readAt(path, start, 0)));
