@@ -186,3 +186,13 @@ scenario(
     assert.match((await trial(newAgent(), 1)).report, /checks run without \.env/);
   },
 );
+
+scenario("a first set-up that was repaired lands without its refused commit", async () => {
+  const { agent, origin } = await served(C_PROJECT);
+  await runJson(agent, ["init", "--verify-cmd", "test -f missing"]);
+  await runJson(agent, ["submit", "-m", "Set up agentq"], 1);
+  await runJson(agent, ["reopen", "0"]);
+  addSettings(agent, { verify: ["test -f main.c"] });
+  assert.equal((await runJson(agent, ["submit"])).method, "squash");
+  assert.equal(git(origin.dir, "log", "--format=%s", "main", "--", "agentq.json"), "Set up agentq");
+});

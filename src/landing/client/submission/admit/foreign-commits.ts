@@ -34,6 +34,8 @@ export interface Answered {
   readonly below: readonly { readonly commit: Oid }[];
   /** The request with the tickets below it, and with what its task has included before. */
   readonly stacked: SubmitRequest;
+  /** The task has had a ticket, so it lands by the method of any first settings that it brings. */
+  readonly isRepair?: boolean;
 }
 
 interface Search extends Answered {
@@ -96,7 +98,8 @@ async function findOfSharedBranches(search: Search): Promise<Question | null> {
   const { config, bringsSettings } = await objects.withLazyFetch(() => {
     const { tip } = session.snapshot;
     // On a branch without settings, a commit may bring the first ones.
-    const bringsSettings = !isBranchChosen && branchSettingAt(objects, tip!) === null;
+    const bringsSettings = (!isBranchChosen || search.isRepair === true) &&
+      branchSettingAt(objects, tip!) === null;
     return { config: branchConfigAt(objects, bringsSettings ? candidate : tip), bringsSettings };
   }, context.signal);
   if (config.method === "merge") return null;

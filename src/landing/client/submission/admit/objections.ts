@@ -42,7 +42,11 @@ async function objectionToForeign(
   request: SubmitRequest,
   { task, request: stacked }: EarlierWork,
 ): Promise<AgentqError | null> {
-  const question = await findForeign(admission, request, { below: task?.below ?? [], stacked });
+  const question = await findForeign(admission, request, {
+    below: task?.below ?? [],
+    stacked,
+    isRepair: Boolean(task?.name),
+  });
   if (question === null) return null;
   return (await import("./foreign-question.ts")).foreignQuestion(admission, request, question);
 }
