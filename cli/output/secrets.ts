@@ -6,7 +6,7 @@ import { abridged, counted } from "../../src/platform/format.ts";
 const MAX_LISTED = 10;
 
 export function describeScrub(document: ScrubDocument): string {
-  const { before, commit, findings, toEdit, command } = document;
+  const { before, commit, head, findings, toEdit } = document;
   if (findings.length === 0) {
     return `nothing to take out of the unlanded commits of ${before.slice(0, 12)}`;
   }
@@ -20,12 +20,15 @@ export function describeScrub(document: ScrubDocument): string {
   if (findings.length > MAX_LISTED) lines.push(`and ${findings.length - MAX_LISTED} more`);
   const files = findings.some(({ deleted }) => deleted) ? "other files" : "files";
   lines.push(`${before.slice(0, 12)} is now ${commit.slice(0, 12)}. Your ${files} are unchanged.`);
-  lines.push(
-    toEdit.length === 0
-      ? `Next, run: ${command}`
-      : `Next, remove the secret from ${toEdit.map(shownPath).join(", ")}, ` +
-        `for example by reading it from the environment. Then run: ${command} -m MSG`,
-  );
+  // Only the stopped submit knows its check, key and branch.
+  const repeat = "repeat your submit command";
+  if (toEdit.length > 0) {
+    lines.push(
+      `Next, remove the secret from ${toEdit.map(shownPath).join(", ")}, ` +
+        `for example by reading it from the environment. Then ${repeat}, with -m MSG.`,
+    );
+  } else if (commit === head) lines.push(`Next, ${repeat}.`);
+  else lines.push(`Next, ${repeat}, with --candidate ${commit.slice(0, 12)}.`);
   return lines.join("\n");
 }
 

@@ -123,7 +123,7 @@ scenario(
       printed.push(
         JSON.stringify(error),
         scrubbed,
-        await follow(cy, /Next, run: (.*)/.exec(scrubbed)[1]),
+        await follow(cy, "agentq submit"),
       );
 
       const fresh = await team.testFreshClone();

@@ -55,6 +55,9 @@ function jsonFields(root: string): string[] {
     .flatMap((name) => fieldFacts(JSON.parse(read(root, `schemas/${name}`)), name));
 }
 
+/** The changelog lists these as breaks. */
+const REMOVED = /^agentq\.scrub-1\.json\.command\b/;
+
 for (
   const [subject, factsOf, atLeast] of [
     ["commands and flags", commandsAndFlags, 250],
@@ -66,7 +69,7 @@ for (
     const released = factsOf(releasedFiles("0.18.0", ["docs"]));
     const current = new Set(factsOf(join(import.meta.dirname, "../..")));
     assert.ok(released.length >= atLeast, `only ${released.length} were read`);
-    assert.deepEqual(released.filter((fact) => !current.has(fact)), []);
+    assert.deepEqual(released.filter((fact) => !current.has(fact) && !REMOVED.test(fact)), []);
   });
 }
 

@@ -30,7 +30,8 @@ overOne("https", "scrub takes secrets out of every unlanded commit", async (make
   assert.equal(allRefs(origin), before);
 
   const said = await follow(ada, error.details.command);
-  await follow(ada, /Next, run: (.*)/.exec(said)![1]);
+  assert.match(said, /Next, repeat your submit command\.\n/);
+  await runJson(ada, ["submit"]);
   write(ada.dir, "later", "x\n");
   await runJson(ada, ["commit", "-m", "Later work"]);
   await runJson(ada, ["submit"]);

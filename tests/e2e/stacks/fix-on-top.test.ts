@@ -104,3 +104,16 @@ for (const [settings, { setUp, submit }] of Object.entries(SET_UPS)) {
     });
   }
 }
+
+scenario("combined tasks keep both checks, and the key", () =>
+  withWorld(async ({ ada, files }) => {
+    const text = await ada(
+      `save One one; agentq submit --key job --verify-cmd 'test -f fix' --no-wait; agentq land
+      save Fix fix; agentq submit --verify-cmd 'test -f one'`,
+      1,
+    );
+    const command = hintAfter("make them one", text);
+    assert.match(command, /--verify-cmd '\(test -f fix\) && \(test -f one\)' .*--key job/);
+    await ada(`${command}; agentq wait --key job`);
+    assert.deepEqual(files(), ["fix", "one"]);
+  }));

@@ -1,6 +1,5 @@
 /** `scrub`: takes credentials and dependency folders out of the unlanded commits. */
 import * as z from "zod/mini";
-import { spell } from "../../../advice/spell.ts";
 import { resolveCommit } from "../../../git/refs/revision.ts";
 import { inQueueFor } from "../call/queue-for.ts";
 import type { ScrubDocument } from "../../clone/guard/schemas.ts";
@@ -33,9 +32,7 @@ async function scrubCommit(
   const session = await openSession(context).catch((error) =>
     isUnreachable(error) ? null : Promise.reject(error)
   );
-  const scrubbed = await scrub(repository, commit, destinationOf(context, session), accept);
-  const candidate = scrubbed.commit !== scrubbed.head && scrubbed.commit.slice(0, 12);
-  const document = { ...scrubbed, command: spell("submit", { candidate, accept }) };
+  const document = await scrub(repository, commit, destinationOf(context, session), accept);
   for (const warning of document.warnings) context.progress.warn(warning);
   await context.report(document);
   return document;

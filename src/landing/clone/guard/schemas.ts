@@ -22,8 +22,6 @@ const scrubDocument = z.object({
   })),
   /** The files of the working copy that still hold a secret, which must be removed before they are committed. */
   toEdit: z.array(z.string()),
-  /** Submits `commit`. If `toEdit` lists files, edit them first and add `-m MSG`. */
-  command: z.string(),
   warnings: z.array(z.string()),
 });
 

@@ -1,4 +1,5 @@
 /** Work that was submitted above a failed task may have been its fix. Only the agent knows. */
+import type { Flags } from "../../../../advice/command.ts";
 import { spell } from "../../../../advice/spell.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
@@ -22,6 +23,15 @@ function pairOf(tasks: readonly Task[], reported: Task): [Task | undefined, Task
     : [reported, tasksAbove(tasks, reported)[0]];
 }
 
+/** The combined task would inherit only the upper one's check, although the lower one's may be what failed. */
+function checkOfBoth({ flags: lower }: Task, { flags: upper }: Task): Flags {
+  if (!lower.verifyCmd || lower.verifyCmd === upper.verifyCmd) return {};
+  return {
+    verifyCmd: upper.verifyCmd ? `(${lower.verifyCmd}) && (${upper.verifyCmd})` : lower.verifyCmd,
+    verifyTimeout: Math.max(lower.verifyTimeout ?? 0, upper.verifyTimeout ?? 0),
+  };
+}
+
 /** The command that makes one task of a failed one and the next above it. */
 export function offerToCombine(tasks: readonly Task[], reported: Task): ResultDocument["combine"] {
   const [failed, above] = pairOf(tasks, reported);
@@ -38,7 +48,8 @@ export function offerToCombine(tasks: readonly Task[], reported: Task): ResultDo
     include: failed.head.slice(0, 12),
     title: failed.title,
     again: true,
-    key: above.flags.key ?? null,
+    ...checkOfBoth(failed, above),
+    key: above.flags.key ?? failed.flags.key ?? null,
   });
   return { failed: firstTicket(failed)!, fix: number, command };
 }

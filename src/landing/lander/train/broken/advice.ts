@@ -39,8 +39,8 @@ const whoWasAsked = ({ asked }: Breakage): string =>
 
 function askToRepair(broken: Breakage, request: string): BrokenAdvice {
   const command = spell("start");
-  // The refused task's own check says nothing about a repair.
-  const flags = { urgent: true, verifyCmd: null, verifyTimeout: null };
+  // The refused task's own check and key say nothing about a repair.
+  const flags = { urgent: true, verifyCmd: null, verifyTimeout: null, key: null };
   const untried = broken.commits.filter(({ commit }) => !broken.failedReverts?.includes(commit));
   const [only] = broken.count === 1 ? untried.filter(({ isMerge }) => !isMerge) : [];
   const doubt = doubtAbout(broken);
