@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { spawn } from "node:child_process";
+import { createHash } from "node:crypto";
 import { test } from "node:test";
 import process from "node:process";
 import { mergeBases } from "../../src/git/history/history.ts";
@@ -57,7 +58,11 @@ test("object and ref operations succeed while git repacks, packs refs and prunes
   let turns = 0;
   let last: string | null = null;
   for (; !other.done(); turns++) {
-    for (const oid of oids) assert.ok(repository.objects.read(oid).data.length >= 0);
+    for (const oid of oids) {
+      const { type, data } = repository.objects.read(oid);
+      const hash = createHash(oid.length === 40 ? "sha1" : "sha256");
+      assert.equal(hash.update(`${type} ${data.length}\0`).update(data).digest("hex"), oid);
+    }
     repository.objects.refresh();
     assert.deepEqual(mergeBases(repository.objects, head, old), [old]);
     written.push(repository.objects.write("blob", Buffer.from(`written ${turns}`)));

@@ -43,16 +43,21 @@ for (const kind of ["memory", "store", "sqlite", "redis", "v1"]) {
       "payload-invalid": [{ a: 1 }, null, undefined, 1, { json: 1n }].map((data) => () =>
         jobs.enqueue(data)
       ),
-      "message-id-invalid": [() => jobs.enqueue("x", { id: {} })],
+      "message-id-invalid": [
+        () => jobs.enqueue("x", { id: {} }),
+        () => jobs.enqueue("x", { id: 7 }),
+      ],
       "queue-name-invalid": [() => namedQueue(backend)],
       "usage": [
-        ...[-1, NaN, Infinity, "soon", Date.now()].map((delayMs) => () =>
+        ...[-1, NaN, Infinity, "soon", "5", null, Date.now()].map((delayMs) => () =>
           jobs.enqueue("x", { delayMs })
         ),
         () => jobs.ack(null),
         () => jobs.waitComplete({ timeoutMs: "long" }),
         () => backend.enqueue("q", [{ data: Buffer.from("1") }, { data: "2" }]),
         () => backend.dequeue("q", { count: "all" }),
+        () => backend.dequeue("q", { count: NaN }),
+        () => backend.enqueue("q", [{ data: [1] }]),
         () => openBackend(),
         () => namedQueue(Promise.resolve(backend), "q"),
         () => namedQueue(backend, "q", { handler: "handle.js" }),

@@ -56,7 +56,7 @@ function jsonFields(root: string): string[] {
 }
 
 /** The changelog lists these as breaks. */
-const REMOVED = /^agentq\.scrub-1\.json\.command\b/;
+const REMOVED = /^agentq\.(scrub-1\.json\.command|init-1\.json\.upgrade\.replacesInstall)\b/;
 
 for (
   const [subject, factsOf, atLeast] of [
