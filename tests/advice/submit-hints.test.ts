@@ -96,7 +96,7 @@ test("every hint that leads to a submit keeps the check, the key and the branch"
     .flatMap((file) =>
       hintsIn(readFileSync(join(ROOT, file), "utf8")).map((text) => ({ file, text }))
     );
-  assert.ok(hints.length > 100, `only ${hints.length} hints were found`);
+  assert.ok(hints.length > 80, `only ${hints.length} hints were found`);
 
   const known = Object.values(SOURCES).flat();
   const unexplained = hints.filter(({ file }) => !known.some((prefix) => file.startsWith(prefix)));

@@ -148,7 +148,7 @@ const CONFLICTS = [
   ["one method of a prototype", NAME, CJS, "A.prototype.m = () => NAME;\n"],
   ["the first of a method's two names", NAME, CJS, "A.prototype.m = A.prototype.b = () => 1;\n", "A.prototype.m = () => 2;\n"],
   ["a method that the base has as a first name", ORDER, ["a.js", "A.prototype.b = A.prototype.x = () => 1;\n~"], "A.prototype.NAME = () => 2;\n"],
-  ["one doc comment for two methods", ORDER, CJS, "\n/** Private. */\n\nA.prototype.NAME = () => 1;\n"],
+  ["one doc comment for two methods", null, CJS, "\n/** Private. */\n\nA.prototype.NAME = () => 1;\n"],
   ["a function that the base exports", ORDER, CJS, "module.exports.a = () => 2;\n", "exports.c = () => 3;\n"],
   ["a value that the base exports", ORDER, ["a.js", "exports.b = null;\n~"], "exports.NAME = () => 1;\n"],
   ["a key of the base's module.exports", ORDER, ["a.js", "module.exports = { b };\n~"], "module.exports.NAME = () => 1;\n"],

@@ -55,7 +55,7 @@ const many = (count, pathOf) =>
 
 test("a backup is a finding only if its original is private", () => {
   const before = { ".gitignore": "local.py\n*.log\nout/\n", "kept.log": "0" };
-  const added = (path) => found(before, { ...before, [path]: "1" });
+  const added = (path) => found({ ...before, [path]: "1" }, before);
   for (
     const path of ["local.py~", "a/local.py.bak", "a/.local.py.swp", ".local.py.swo", "a.log.orig"]
   ) {
