@@ -61,7 +61,8 @@ scenario(
 );
 
 scenario("no job lands without a folder that its agent keeps", async () => {
-  const world = await night("mkdir -p icons; touch page $(seq -f icons/%g.svg 1001)");
+  const world = await night(`mkdir -p icons; touch page
+    n=0; while test $n -lt 1100; do n=$((n + 1)); echo $n > icons/$n.svg; done`);
   await world.enqueue("icons");
   const { icons } = await world.run(1);
   assert.equal(icons.state, "needs-person");

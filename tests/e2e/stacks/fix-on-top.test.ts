@@ -108,8 +108,8 @@ for (const [settings, { setUp, submit }] of Object.entries(SET_UPS)) {
 scenario("combined tasks keep both checks, and the key", () =>
   withWorld(async ({ ada, files }) => {
     const text = await ada(
-      `save One one; agentq submit --key job --verify-cmd 'test -f fix' --no-wait; agentq land
-      save Fix fix; agentq submit --verify-cmd 'test -f one'`,
+      `save One one; agentq submit --verify-cmd 'test -f fix' --no-wait; agentq land
+      save Fix fix one; agentq submit --key job --verify-cmd 'test -f one'`,
       1,
     );
     const command = hintAfter("make them one", text);

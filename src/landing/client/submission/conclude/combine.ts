@@ -49,7 +49,7 @@ export function offerToCombine(tasks: readonly Task[], reported: Task): ResultDo
     title: failed.title,
     again: true,
     ...checkOfBoth(failed, above),
-    key: above.flags.key ?? failed.flags.key ?? null,
+    key: above.flags.key ?? null,
   });
   return { failed: firstTicket(failed)!, fix: number, command };
 }
