@@ -100,7 +100,9 @@ test("a job that is enqueued a moment later counts too", async () => {
   const backend = await openBackend("memory:");
   await backend.create("q");
   const job = { id: "page", text: "after: db", isNew: true };
-  const reading = readDependencies({ backend, queues: ["q"] }, { use: async () => null }, job);
+  const reading = readDependencies({ backend, queues: ["q"], listed: new Map(), options: {} }, {
+    use: async () => null,
+  }, job);
   await setTimeout(100);
   await backend.enqueue("q", [{ id: "db", data: new Uint8Array(1) }]);
   assert.deepEqual((await reading).keys, ["db"]);

@@ -22,18 +22,26 @@ scenario(
       world.ada,
       world.args(["--concurrency", "2", "--repairs", "1"]),
     );
-    assert.deepEqual([status, stdout.replace(/\/\S+\/(\w+)-\w+$/gm, "$1").split("\n")], [1, [
-      "idle no change: the agent changed nothing",
-      "  Its title is: Do idle",
-      "  Its clone is idle",
-      "  agentq queue failed retry night idle",
-      "hopeless failed: it has not landed: verify command failed",
-      "  Its title is: Do hopeless",
-      "  Its clone is hopeless",
-      "  agentq show --key hopeless",
-      "2 of 4 jobs landed, 1 with no change, 1 failed",
+    assert.deepEqual([status, stdout.replace(/, until \w+ [\d:]+:/, ":").split("\n")], [1, [
+      "night on main: 2 of 4 jobs landed, 1 with no change, 1 failed",
+      "",
+      "failed     Do hopeless  1 file  +2 -0  2 starts",
+      "           it has not landed: verify command failed",
+      "           a required check in agentq.json exited 1: :; test ! -e broken",
+      "           agentq queue failed retry night hopeless",
+      "no change  Do idle",
+      "           the agent changed nothing",
+      "           agentq queue failed retry night idle",
+      "",
+      "landed     Add the API  1 file  +1 -0",
+      "landed     Fix (#12) (skip ci)  1 file  +1 -0",
+      "",
+      "To give up a job of a list, tick its box.",
+      "For a job's log: agentq run night --status TITLE",
+      "For the diffs: agentq report --branch main --out ~/night.html",
       "",
     ]], stderr);
+    assert.match(stderr, /^\d\d:\d\d {2}working +Add the API: repair: a required check /m);
     assert.equal(world.show("page"), "json");
     assert.deepEqual(world.runs().filter((line) => line.startsWith("hopeless")), [
       "hopeless job",
@@ -57,11 +65,8 @@ scenario("a retried dead letter whose work has landed is not done again", async 
   const repaired = await world.follow("agentq reopen 0 && rm broken && agentq submit");
   assert.equal(repaired.status, 0, repaired.stderr);
   await runJson(world.ada, ["queue", "failed", "retry", "night", "job-1"]);
-  const { status, stdout } = await run(world.ada, world.args([]));
-  assert.match(
-    stdout,
-    /^job-1 landed: before this run, on .* UTC\n.*: Do job-1\n1 of 1 job landed\n$/,
-  );
+  const { status, json } = await world.startRun().done;
+  assert.equal(json.jobs[0].outcome, "landed-earlier");
   assert.deepEqual([status, world.runs().length, world.show("done")], [0, 1, "1"]);
 });
 
