@@ -5,6 +5,6 @@ import { command } from "../client-command.ts";
 
 export const { run }: CommandModule = command(async ({ client, args, options, print }) => {
   const document = await client.scrub({ ...options, revision: args[0] });
-  print(document, () => describeScrub(document));
+  print(document, () => describeScrub(document, { ...options, revision: args[0] }));
   return 0;
 });

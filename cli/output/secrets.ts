@@ -5,7 +5,13 @@ import { abridged, counted } from "../../src/platform/format.ts";
 
 const MAX_LISTED = 10;
 
-export function describeScrub(document: ScrubDocument): string {
+export function describeScrub(
+  document: ScrubDocument,
+  { revision, accept = [] }: {
+    revision?: string | undefined;
+    accept?: readonly string[] | undefined;
+  } = {},
+): string {
   const { before, commit, head, findings, toEdit } = document;
   if (findings.length === 0) {
     return `nothing to take out of the unlanded commits of ${before.slice(0, 12)}`;
@@ -21,14 +27,21 @@ export function describeScrub(document: ScrubDocument): string {
   const files = findings.some(({ deleted }) => deleted) ? "other files" : "files";
   lines.push(`${before.slice(0, 12)} is now ${commit.slice(0, 12)}. Your ${files} are unchanged.`);
   // Only the stopped submit knows its check, key and branch.
-  const repeat = "repeat your submit command";
-  if (toEdit.length > 0) {
-    lines.push(
-      `Next, remove the secret from ${toEdit.map(shownPath).join(", ")}, ` +
-        `for example by reading it from the environment. Then ${repeat}, with -m MSG.`,
-    );
-  } else if (commit === head) lines.push(`Next, ${repeat}.`);
-  else lines.push(`Next, ${repeat}, with --candidate ${commit.slice(0, 12)}.`);
+  const namesCommit = toEdit.length === 0 && (commit !== head || revision !== undefined);
+  const flags = [
+    ...toEdit.length > 0 ? ["-m MSG"] : [],
+    ...namesCommit ? [`--candidate ${commit.slice(0, 12)}`] : [],
+    ...accept.length > 0 ? [`--accept ${accept.join(" ")}`] : [],
+  ];
+  const repeat = `repeat your submit command${
+    flags.length > 0 ? `, with ${flags.join(" ")}` : ""
+  }.`;
+  lines.push(
+    toEdit.length === 0
+      ? `Next, ${repeat}`
+      : `Next, remove the secret from ${toEdit.map(shownPath).join(", ")}, ` +
+        `for example by reading it from the environment. Then ${repeat}`,
+  );
   return lines.join("\n");
 }
 

@@ -113,7 +113,7 @@ scenario("combined tasks keep both checks, and the key", () =>
       1,
     );
     const command = hintAfter("make them one", text);
-    assert.match(command, /--verify-cmd '\(test -f fix\) && \(test -f one\)' .*--key job/);
+    assert.match(command, /--verify-cmd .*test -f fix.* && .*test -f one.*--key job/);
     await ada(`${command}; agentq wait --key job`);
     assert.deepEqual(files(), ["fix", "one"]);
   }));

@@ -124,9 +124,10 @@ test("the guard refuses an editor's copy of an environment file", () =>
 
 test("a backup of a file that only the clone ignores stays private", () =>
   withWorld(async ({ ada, files }) => {
-    const work = "echo local >> .git/info/exclude; echo 1 | tee one local local~";
-    assert.match(await ada(`${work}; agentq submit -m One`), /left out local~/);
-    assert.match(await ada("save Copy local~; agentq submit", 1), /backup of an ignored file/);
+    const work = "echo local >> .git/info/exclude; echo 1 > one; echo 2 | tee local local~";
+    assert.match(await ada(`${work}; agentq submit -m One`, 2), /would be published: local~/);
+    assert.match(await ada("agentq submit -m One", 1), /backup of an ignored file/);
+    await ada("agentq scrub; rm local~; agentq submit -m One");
     assert.deepEqual(files(), ["one"]);
   }));
 

@@ -1,5 +1,6 @@
 /** Work that was submitted above a failed task may have been its fix. Only the agent knows. */
 import type { Flags } from "../../../../advice/command.ts";
+import { shellWord } from "../../../../platform/process/shell-word.ts";
 import { spell } from "../../../../advice/spell.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
@@ -26,9 +27,12 @@ function pairOf(tasks: readonly Task[], reported: Task): [Task | undefined, Task
 /** The combined task would inherit only the upper one's check, although the lower one's may be what failed. */
 function checkOfBoth({ flags: lower }: Task, { flags: upper }: Task): Flags {
   if (!lower.verifyCmd || lower.verifyCmd === upper.verifyCmd) return {};
+  if (!upper.verifyCmd) return { verifyCmd: lower.verifyCmd, verifyTimeout: lower.verifyTimeout };
+  // A shell of its own keeps a comment in one check from swallowing the other.
+  const [first, second] = [lower.verifyCmd, upper.verifyCmd].map(shellWord);
   return {
-    verifyCmd: upper.verifyCmd ? `(${lower.verifyCmd}) && (${upper.verifyCmd})` : lower.verifyCmd,
-    verifyTimeout: Math.max(lower.verifyTimeout ?? 0, upper.verifyTimeout ?? 0),
+    verifyCmd: `(eval ${first}) && (eval ${second})`,
+    verifyTimeout: (lower.verifyTimeout ?? 0) + (upper.verifyTimeout ?? 0),
   };
 }
 
