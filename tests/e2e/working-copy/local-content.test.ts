@@ -103,6 +103,17 @@ test("an old copy in a new, shallow clone is refused", () =>
     assert.match(await ada(`${copy}; save Help help; agentq submit`, 1), /old copy/);
   }));
 
+test("a list that is worked off again is no old copy", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada("save Start list; git push");
+    for (const [step, lines] of ["Start csv", "Start csv xml", "Start xml", "Start"].entries()) {
+      await ada(
+        `printf '%s\\n' ${lines} > list; echo ${step} >> app; agentq submit -m Step${step}`,
+      );
+    }
+    assert.equal(git(origin, "show", "main:list"), "Start");
+  }));
+
 test("an untracked leftover stops a submit once, and a staged or committed one lands", () =>
   withWorld(async ({ ada, files }) => {
     const work = "echo 1 > one; cp main.c main.c.bak; cp /bin/true a.out";
