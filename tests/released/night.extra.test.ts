@@ -59,7 +59,10 @@ home=$(mktemp -d ~/container.XXXXXX); cp ~/.gitconfig $home
 HOME=$home TMPDIR=$home timeout -s KILL $limit unshare -Urpf --mount-proc --kill-child "$@" || exit
 [ $fate != 1 ] || exit 137`;
 
-/** Shell commands that leave the clone, and put the two programs and everything but git on the path. */
+/**
+ * Shell commands that leave the clone, and put the two programs and everything but git on the path.
+ * A queue for the scripts is created after them, because one from a clone belongs to that project.
+ */
 function setUp(server, agent, container) {
   const bin = tempDir();
   for (const name of fs.readdirSync("/usr/bin").filter((name) => !name.startsWith("git"))) {
@@ -111,7 +114,7 @@ scenario(
     withWorld(async ({ ada, server }) => {
       const agent = "#!/bin/sh\ntest -e ~/quota || exit 75; cat > note";
       const shell = setUp(server, agent, '#!/bin/sh\nexec "$1"');
-      await ada("agentq queue create night; agentq queue enqueue night One --id a");
+      await ada(`${shell}; agentq queue create night; agentq queue enqueue night One --id a`);
       await ada(`agentq clone ${server.url}/origin.git ~/repairs`);
       assert.match(
         await ada(`${shell}; NIGHT_SECONDS=2 ${script("night")} 2>&1`, 1),
@@ -306,7 +309,7 @@ scenario(
     withWorld(async ({ ada, server }) => {
       const shell = setUp(server, "#!/bin/sh\ntouch ~/ran", '#!/bin/sh\nexec "$1"');
       await ada("git rm -f agentq.json; git commit -m Bare; git push");
-      await ada("agentq queue create night; agentq queue enqueue night One");
+      await ada(`${shell}; agentq queue create night; agentq queue enqueue night One`);
       assert.match(await ada(`${shell}; ${script("night")}`, 2), /run agentq init/);
       await ada("test ! -e ~/ran");
     }),
@@ -347,7 +350,7 @@ scenario(
       for (const [key, why] of [["a", /no longer land/], ["d", /itself/], ["typo", /neither/]]) {
         assert.match(
           await ben(
-            `agentq queue create night; ${
+            `cd; agentq queue create night; ${
               run("after.sh true", "d", `Next\nAfter: b\nAfter: ${key}`)
             }`,
             65,
