@@ -77,8 +77,10 @@ test(`${HOSTS} hosts land ${PROMPTS} prompts, with a dependency, a repair and a 
   await first.run(`AGENTQ_STATE=$PWD/lost sh -c 'WORKER=$$ exec ${RUN}' || exit $?`, 137);
   const outputs = await Promise.all(size(others, hosts).map(({ run }) => run(RUN)));
 
-  for (const output of outputs) assert.match(output, /\n(\d+) of \1 jobs landed\n$/);
-  for (const event of [/api: recovered/, /api: the agent is repairing/, /page: it waits for api/]) {
+  for (const output of outputs) {
+    assert.match(output, /\nnight on main, .*: (\d+) of \1 jobs landed\n/);
+  }
+  for (const event of [/API: recovered/, /API: repair: /, /page: after "Add the API"/]) {
     assert.match(outputs.join(), event);
   }
   assert.equal(git(origin, "show", "main:page.txt"), "json");
