@@ -29,7 +29,9 @@ const LONG = { timeout: 120_000 };
 
 function setup() {
   const state = tempDir();
-  const env = { ...process.env, AGENTQ_STATE: state, AGENTQ_JSON: "1" };
+  // The default store would depend on whether this checkout has an origin.
+  const backend = `store:${join(state, "store")}`;
+  const env = { ...process.env, AGENTQ_STATE: state, AGENTQ_BACKEND: backend, AGENTQ_JSON: "1" };
   const run = (words: string, flags: string[] = []) => {
     const { status, signal, stdout } = spawnSync(
       process.execPath,
