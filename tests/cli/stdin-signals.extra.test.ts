@@ -52,12 +52,15 @@ for (const [signal, expected] of [["SIGINT", 130], ["SIGTERM", 143]] as const) {
   );
 
   test(`queue enqueue exits on ${signal} while stdin is idle`, { timeout: 60_000 }, async () => {
-    spawnSync(process.execPath, [...start, "queue", "create", "jobs"], { env });
+    spawnSync(process.execPath, [...start, "queue", "create", "jobs"], { cwd: repo, env });
     for (const args of [["queue", "enqueue", "jobs"], ["queue", "fs", "write", "jobs/enqueue"]]) {
       const { code, by } = await signalled(args, signal, "");
       assert.ok(code === expected || by === signal, `${code} ${by}`);
     }
-    const size = spawnSync(process.execPath, [...start, "queue", "size", "jobs"], { env });
+    const size = spawnSync(process.execPath, [...start, "queue", "size", "jobs"], {
+      cwd: repo,
+      env,
+    });
     assert.equal(String(size.stdout), "0\n");
   });
 }
