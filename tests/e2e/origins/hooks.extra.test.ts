@@ -247,3 +247,17 @@ scenario("an origin on disk honours receive.denyCurrentBranch", async () => {
   assert.match(result.stdout + result.stderr, /denyCurrentBranch|checked out/i);
   assert.equal(tipOf(origin), origin.initial);
 });
+
+scenario("a wait whose time runs out during its own landing reports that landing", async () => {
+  const origin = makeOrigin();
+  installHooks(origin, onRef("refs/heads/main", "sleep 2"));
+  const a = makeAgent(origin);
+  const commit = agentCommit(a, { "a.txt": "a\n" });
+  await runJson(a, ["submit", "--no-wait"]);
+  let waited;
+  do waited = await run(a, ["wait", "0", "--wait-timeout", "2", "--json"]); while (
+    waited.status === 3
+  );
+  assert.deepEqual([waited.status, waited.json.landed], [0, commit], waited.stdout);
+  assert.equal(git(a.dir, "rev-parse", "origin/main"), commit);
+});
