@@ -25,6 +25,7 @@ export const RELEASED_COMMITS = {
   "0.16.0": "900d919001090d60a62919e73fdcabc28d720b35",
   "0.17.0": "accb48b0a693e30d6cf0ec527999f7f24aa5490c",
   "0.18.0": "4ae564fa62e1d56f25d6fca2c52617172bc6b403",
+  "0.19.0": "c00252f26642f8d602565e2f88a8a80f031bb384",
 };
 
 const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';

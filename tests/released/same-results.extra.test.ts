@@ -1,5 +1,5 @@
 /**
- * With the settings that 0.18.0 writes, each script of its manual runs once on that release
+ * With the settings that 0.19.0 writes, each script of its manual runs once on that release
  * and once on this version. Every command must keep its exit code, its outcome and its JSON fields.
  */
 import assert from "node:assert/strict";
@@ -14,7 +14,7 @@ import { sample, size } from "../helpers/size.ts";
 import { blocksOf, pagesOf } from "./manual-pages.ts";
 import { exampleWorld, HANDLER, NOT_RUN, SETUPS } from "./manual-world.ts";
 
-const RELEASE = "0.18.0";
+const RELEASE = "0.19.0";
 const LIMIT = { timeout: size(280_000, 3_600_000) };
 const INIT = "cd ../ada && agentq init && agentq submit -m Init && cd ../ben && agentq sync";
 const NO_BAD_FILES =
@@ -82,11 +82,14 @@ function play(program, setup, stepsIn) {
   });
 }
 
+/** The changelog lists this as a break. */
+const REMOVED = /^\d+ scrub \.command$/;
+
 function assertSameResults(setup, stepsIn) {
   const before = play(releasedBinary(RELEASE), setup, stepsIn);
   const now = new Set(play(sequentialProgram(), setup, stepsIn));
   assert.ok(before.some((fact) => fact.endsWith(".outcome=landed")));
-  assert.deepEqual(before.filter((fact) => !now.has(fact)), []);
+  assert.deepEqual(before.filter((fact) => !now.has(fact) && !REMOVED.test(fact)), []);
 }
 
 /** The whole sessions that the manual shows, each with the commands that precede it. */
