@@ -1,11 +1,12 @@
 /**
  * Runs a binary on a scratch directory that it sees as /mnt, on a host named `example`. Stored
  * records hold absolute paths, host names and boot ids. This keeps them the same on every machine.
+ * Programs in its folder `bin` come first on the path.
  */
 import assert from "node:assert/strict";
 import { spawn, spawnSync } from "node:child_process";
 import { once } from "node:events";
-import { writeFileSync } from "node:fs";
+import { mkdirSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import process from "node:process";
 import { tempDir } from "../helpers/git.ts";
@@ -34,7 +35,7 @@ export function makePlace(binary: string, boot: number) {
   const enter = (cwd: string) => [...namespaces, "sh", "-c", ENTER, dir, bootId, cwd, binary];
   const env = {
     ...commandRuntimeOptions(),
-    PATH: process.env.PATH,
+    PATH: `/mnt/bin:${process.env.PATH}`,
     HOME: "/mnt/home",
     AGENTQ_STATE: "/mnt/state",
   };
@@ -59,6 +60,12 @@ export function makePlace(binary: string, boot: number) {
     documents,
     json: (args, options = {}) => documents(args, options)[0],
   };
+}
+
+/** Makes a shell script the program of `--agent claude` in a place. */
+export function installClaude(dir: string, script: string): void {
+  mkdirSync(join(dir, "bin"), { recursive: true });
+  writeFileSync(join(dir, "bin/claude"), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
 }
 
 /** What an agent program sends to `agentq hook` after a tool call in the clone. */

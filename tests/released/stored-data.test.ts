@@ -1,10 +1,10 @@
 /** Data that released versions stored opens whole, and work on it goes on. See write-fixtures.ts. */
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
-import { readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { existsSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { test } from "node:test";
-import { openOrigin } from "../../mod.ts";
+import { openBackend, openOrigin } from "../../mod.ts";
 import {
   LABELS,
   openIndex,
@@ -18,7 +18,7 @@ import { startFake } from "../hosts/fake-host.ts";
 import { agentOf } from "../hosts/hosted-repository.ts";
 import { landLabelled, openLabelled } from "../hosts/labels.ts";
 import { startRedis } from "../queuefs/helpers/redis.ts";
-import { FILE_BACKENDS, HOOK_EVENT, makePlace, pendingMessages } from "./place.ts";
+import { FILE_BACKENDS, HOOK_EVENT, installClaude, makePlace, pendingMessages } from "./place.ts";
 
 const fixture = (path: string) => join(import.meta.dirname, "fixtures", path);
 const LIMIT = { timeout: 120_000 };
@@ -461,22 +461,114 @@ since("0.17.0")("restriction: a lander does not take the refused machine's pass"
   assert.equal(readFileSync(join(dir, "runs"), "utf8"), "checked\nchecked\n");
 });
 
-since("0.18.0")(
-  "night: both jobs are shown, and the blocked one goes on with its edits",
-  (version) => {
-    const { dir, run, json } = unpack(`${version}/night`);
-    const clone = { cwd: "clone" };
+/** Unpacks the records of `run`, which would otherwise lose their clones after a week. */
+function unpackNight(name: string) {
+  const place = unpack(name);
+  renewRecords(join(place.dir, "state/jobs"));
+  return place;
+}
 
-    const { jobs } = json(["run", "night", "--status"], clone);
-    assert.deepEqual(
-      jobs.map(({ id, outcome, blocked, lastWords }) => [id, outcome, blocked, lastWords]),
-      [["page", "landed", null, "page"], ["server", "dead-letter", "Which port?", "server"]],
-    );
-    run(["queue", "failed", "retry", "night", "server", "--note", "8080"], clone);
-    run(["run", "night", "--until-empty", "--", "sh", "-c", "grep 8080 >> server.txt"], clone);
-    assert.match(git(join(dir, "origin.git"), "show", "main:server.txt"), /^server\n.*8080/);
+// 0.19 is the last release with its queues in the machine's store, and the first with events in its records.
+for (const forVersions of [since("0.18.0", "0.19.0"), since("0.20.0")]) {
+  forVersions(
+    "night: both jobs are shown, and the blocked one goes on with its edits",
+    (version) => {
+      const { dir, run, json } = unpackNight(`${version}/night`);
+      const clone = { cwd: "clone" };
+
+      const { jobs } = json(["run", "night", "--status"], clone);
+      assert.deepEqual(
+        jobs.map(({ id, outcome, blocked, lastWords }) => [id, outcome, blocked, lastWords]),
+        [["page", "landed", null, "page"], ["server", "dead-letter", "Which port?", "server"]],
+      );
+      run(["queue", "failed", "retry", "night", "server", "--note", "8080"], clone);
+      run(["run", "night", "--until-empty", "--", "sh", "-c", "grep 8080 >> server.txt"], clone);
+      assert.match(git(join(dir, "origin.git"), "show", "main:server.txt"), /^server\n.*8080/);
+    },
+  );
+}
+
+const RUN_PLAN = ["run", "night", "--from", "/mnt/plan.md", "--json"];
+/** It logs its start, and adds a line to the file that is named after its job. */
+const AGENT = [
+  "--",
+  "sh",
+  "-c",
+  "id=${AGENTQ_KEY%%-*}; echo $id >> /mnt/starts; echo new >> $id.txt",
+];
+
+const byTitle = (jobs, read: (job) => unknown) =>
+  Object.fromEntries(jobs.map((job) => [job.title, read(job)]));
+
+since("0.20.0")("plan: an answer lands its job and the waiting one, and no other", (version) => {
+  const { dir, run, json } = unpackNight(`${version}/plan`);
+  const [origin, clone] = [join(dir, "origin.git"), { cwd: "clone" }];
+
+  const before = byTitle(json(["run", "night", "--status"], clone).jobs, (job) => job);
+  assert.equal(before.Server.blocked, "Which one?");
+  assert.equal(before.Client.waitsFor, before.Server.id);
+  assert.equal(before.Search.isSetAside, true);
+  assert.match(before.Search.failure, /^search.txt:bad$/m);
+
+  run(["queue", "failed", "retry", "night", before.Server.id, "--note", "This one"], clone);
+  const { jobs } = JSON.parse(String(run([...RUN_PLAN, ...AGENT], { ...clone, status: 1 })));
+  assert.deepEqual(byTitle(jobs, ({ state, isDone }) => [state, isDone]), {
+    "Page *one*": ["landed", true],
+    Docs: ["no-change", true],
+    Server: ["landed", true],
+    Client: ["landed", true],
+    Logo: ["removed", false],
+  });
+  assert.equal(readFileSync(join(dir, "starts"), "utf8"), "server\nclient\n");
+  assert.equal(git(origin, "log", "--format=%s", "main"), "Client\nServer\nPage *one*\nFirst");
+  assert.equal(git(origin, "show", "main:server.txt"), "server\nnew");
+});
+
+since("0.20.0")(
+  "plan: another machine reads the digests, and the task that was set aside",
+  (version) => {
+    const { dir, run } = unpack(`${version}/plan`);
+    rmSync(join(dir, "state"), { recursive: true });
+    function preview(details: string) {
+      writeFileSync(join(dir, "plan.md"), `- [ ] Page *one*\n  ${details}\n- [ ] Search\n`);
+      const { items } = JSON.parse(String(run([...RUN_PLAN, "--dry-run"], { cwd: "clone" })));
+      return items.map(({ action, state }) => [action, state]);
+    }
+
+    assert.deepEqual(preview("In blue."), [["skip", "landed"], ["adopt", null]]);
+    assert.deepEqual(preview("In red."), [["hold", "needs-person"], ["adopt", null]]);
   },
 );
+
+since("0.20.0")("reworded: the retried job replaces its task, and the other is held", (version) => {
+  const { dir, run } = unpackNight(`${version}/reworded`);
+  const [origin, clone] = [join(dir, "origin.git"), { cwd: "clone" }];
+
+  run(["queue", "failed", "retry", "night", "footer-26c87bb51e", "--note", "Dark red"], clone);
+  const { jobs } = JSON.parse(String(run([...RUN_PLAN, ...AGENT], { ...clone, status: 1 })));
+  assert.deepEqual(byTitle(jobs, ({ state }) => state), {
+    Header: "needs-person",
+    Footer: "landed",
+  });
+  assert.equal(readFileSync(join(dir, "starts"), "utf8"), "footer\n");
+  assert.equal(git(origin, "show", "main:footer.txt"), "blue\nnew");
+});
+
+since("0.20.0")("spending: what a killed run has spent counts against the next", (version) => {
+  const { dir, run, json } = unpackNight(`${version}/spending`);
+  const clone = { cwd: "clone" };
+  installClaude(dir, "touch /mnt/starts");
+
+  const [one] = json(["run", "night", "--status"], clone).jobs;
+  assert.equal(one.costUsd, 3);
+  assert.match(one.marks.find(({ kind }) => kind === "rules").items[0], /Bash\(make docs\)/);
+  const capped = [...RUN_PLAN, "--agent", "claude", "--max-cost", "6"];
+  assert.match(
+    String(run(capped, { ...clone, status: 1, from: "stderr" })),
+    /spent \$6\.00 of \$6\.00, counting a run that has died/,
+  );
+  assert.ok(!existsSync(join(dir, "starts")));
+});
 
 since("0.18.0")("alert: the hook names the task that was not queued again, once", (version) => {
   const { run } = unpack(`${version}/alert`);
@@ -557,50 +649,64 @@ since("0.4.0")("label records: no head gets a second ticket or comment", async (
   }
 });
 
-function checkJobs({ run, json }, version: string, name: string, backend: string): void {
-  const words = (args: string[]) => ["queue", ...args, "--backend", backend];
-  const queue = (...args: string[]) => json(words(args));
-  const counts = () => {
-    const { pending, processing } = queue("status", "jobs");
-    return { pending, processing };
-  };
+const textOf = ({ data }): string => Buffer.from(data).toString();
+
+/** The binary opens the queues first, and settles the taken message. The library does the rest, which spares many starts. */
+async function checkJobs({ dir, run, json }, version: string, name: string, address: string) {
+  const queue = (...args: string[]) => ["queue", ...args, "--backend", address];
+  assert.deepEqual(String(run(queue("ls"))).match(/jobs|team\/empty/g), ["jobs", "team/empty"]);
+  const { pending, processing } = json(queue("status", "jobs"));
+  assert.deepEqual([pending, processing], [pendingMessages(name).length, 1]);
+  run(queue("ack", "jobs", "taken", "--owner", "ada"));
+
+  const backend = await openBackend(address.replace("/mnt", dir), { repository: null });
+  try {
+    await settleJobs(backend, name);
+    if (!isBefore(version, "0.3.0") && name !== "v1") await settleDelayed(backend);
+  } finally {
+    await backend.close();
+  }
+}
+
+async function takeAndAck(backend, queue: string) {
+  const [delivery] = await backend.dequeue(queue, { owner: "ben", leaseMs: 60_000 });
+  assert.deepEqual(await backend.ack(queue, [{ id: delivery.id, lease: delivery.lease }]), [
+    "done",
+  ]);
+  return delivery;
+}
+
+async function settleJobs(backend, name: string): Promise<void> {
   const pending = pendingMessages(name);
-
-  assert.deepEqual(String(run(words(["ls"]))).match(/jobs|team\/empty/g), ["jobs", "team/empty"]);
-  assert.deepEqual(counts(), { pending: pending.length, processing: 1 });
-  const dead = String(run(words(["failed", "show", "jobs", "dead", "--json"])));
-  assert.match(dead, /"dead data"/);
-  // A v1 directory has no place for the reason.
-  if (name !== "v1") assert.match(dead, /"no such image"/);
-
-  queue("ack", "jobs", "taken", "--owner", "ada");
-  // A v1 directory cannot take a dead letter back.
+  const dead = await backend.failed.show("jobs", "dead");
+  assert.equal(textOf(dead), "dead data");
+  // A v1 directory has no place for the reason, and cannot take a dead letter back.
   if (name !== "v1") {
-    queue("failed", "retry", "jobs", "dead");
+    assert.equal(dead.reason, "no such image");
+    await backend.failed.retry("jobs", ["dead"]);
     pending.push(["dead", Buffer.from("dead data")]);
   }
-  for (const [id, bytes] of pending) {
-    const message = queue("dequeue", "jobs");
-    const data = Buffer.from(message.data ?? message.data_base64, message.data ? "utf8" : "base64");
-    assert.deepEqual([message.id, data], [id, bytes]);
-    queue("ack", "jobs", id);
+  for (const message of pending) {
+    const { id, data } = await takeAndAck(backend, "jobs");
+    assert.deepEqual([id, Buffer.from(data)], message);
   }
-  assert.deepEqual(counts(), { pending: 0, processing: 0 });
+  assert.deepEqual(await backend.status("jobs"), { pending: 0, processing: 0 });
+}
 
-  if (isBefore(version, "0.3.0") || name === "v1") return;
-  assert.equal(queue("status", "later").pending, 2);
-  const { data, attempts } = queue("dequeue", "later", "--receipt");
-  assert.deepEqual([data, attempts], ["retried data", 1]);
-  queue("ack", "later", "retried");
-  const distant = queue("messages", "later");
-  assert.deepEqual([distant.data, distant.dueAt > Date.UTC(2036)], ["distant data", true]);
+async function settleDelayed(backend): Promise<void> {
+  assert.equal((await backend.status("later")).pending, 2);
+  const retried = await takeAndAck(backend, "later");
+  assert.deepEqual([textOf(retried), retried.attempts], ["retried data", 1]);
+  const [distant] = await backend.messages("later");
+  assert.deepEqual([textOf(distant), distant.dueAt > Date.UTC(2036)], ["distant data", true]);
 }
 
 for (const [name, backend] of Object.entries(FILE_BACKENDS)) {
   const first = name === "origin" ? "0.12.0" : "0.1.0";
-  since(first)(`${name}: pending, taken and dead messages are read and settled`, (version) => {
-    checkJobs(unpack(`${version}/${name}`), version, name, backend);
-  });
+  since(first)(
+    `${name}: pending, taken and dead messages are read and settled`,
+    (version) => checkJobs(unpack(`${version}/${name}`), version, name, backend),
+  );
 }
 
 forEachVersion("redis: pending, taken and dead messages are read and settled", async (version) => {
@@ -609,7 +715,7 @@ forEachVersion("redis: pending, taken and dead messages are read and settled", a
     for (const line of readFileSync(fixture(`${version}/redis.jsonl`), "utf8").trim().split("\n")) {
       assert.match(server.cli(...JSON.parse(line)), /^(OK|\d+)$/, line);
     }
-    checkJobs(makePlace(binary(), 1), version, "redis", `redis://127.0.0.1:${server.port}`);
+    await checkJobs(makePlace(binary(), 1), version, "redis", `redis://127.0.0.1:${server.port}`);
   } finally {
     await server.kill();
   }
