@@ -1,6 +1,7 @@
 /** The one listing of jobs behind all displays. It joins the backend, this machine's records, and the origin's tasks. */
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import type { DeadLetter } from "../../queuefs/contract.ts";
+import { groupBy } from "../../platform/group-by.ts";
 import { withoutSecrets } from "../../secrets/redactor.ts";
 import { isFree } from "../clone/clones.ts";
 import { type Landing, taskOrNull } from "../base/landing.ts";
@@ -9,7 +10,14 @@ import { isOwn } from "../rules/owner.ts";
 import type { Ending } from "../rules/events.ts";
 import { parentIn } from "../rules/letters.ts";
 import type { Place } from "../rules/view.ts";
-import { isUnanswered, type JobName, type JobRecord, keyOf, nameOf } from "../base/records.ts";
+import {
+  isUnanswered,
+  type JobName,
+  type JobRecord,
+  keyOf,
+  labelOf,
+  nameOf,
+} from "../base/records.ts";
 import { lettersOf, type Listed, messagesOf, type Queues } from "../base/run.ts";
 
 export interface Entry extends JobName {
@@ -19,6 +27,8 @@ export interface Entry extends JobName {
   readonly data?: Uint8Array | null;
   readonly letter?: DeadLetter;
   readonly record?: JobRecord | undefined;
+  /** The records of its item's earlier messages. What they have spent stays spent. */
+  readonly earlier?: readonly JobRecord[];
   /** Its item, if it is on the run's list. Any task with that text is then its own. */
   readonly listed?: Listed | undefined;
   /** What the run's list knows better than the record and the task. */
@@ -89,6 +99,21 @@ export async function listJobs(queues: Queues, records: readonly JobRecord[]): P
   const gone = [...unlisted.values()].map((record) => entryOf(record, "gone"));
   const endOf = ({ record, letter }: Entry): number => record?.job.endedAt ?? letter?.failedAt ?? 0;
   return [...[...gone, ...failed].sort((a, b) => endOf(a) - endOf(b)), ...open];
+}
+
+/** The record of an item that was only held does not name its list. */
+const isPastOfItem = ({ place, record }: Entry): boolean =>
+  place === "gone" && (record?.list !== undefined || record?.job.runs === 0);
+
+/** An item gets a new message whenever it is held or done again. Only the latest shows how it stands. */
+export function latestOf(entries: readonly Entry[]): Entry[] {
+  const byLabel = groupBy(entries, labelOf);
+  return entries.flatMap((entry) => {
+    const same = byLabel.get(labelOf(entry))!;
+    if (entry !== same.at(-1)) return isPastOfItem(entry) ? [] : entry;
+    const earlier = same.slice(0, -1).filter(isPastOfItem).map(({ record }) => record!);
+    return { ...entry, earlier };
+  });
 }
 
 export const hasEnded = ({ place }: Entry): boolean =>

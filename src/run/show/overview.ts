@@ -16,7 +16,7 @@ import { defaultStore } from "../base/stores.ts";
 import { STATE_WORDS } from "../rules/state-words.ts";
 import { startOfNight } from "./night.ts";
 import { type JobRecord, recordsIn } from "../base/records.ts";
-import { type Entry, entryOf, hasEnded, listJobs, recordedPlace } from "./listing.ts";
+import { type Entry, entryOf, hasEnded, latestOf, listJobs, recordedPlace } from "./listing.ts";
 import { byUrgency } from "../rules/marks.ts";
 import { reportsOf } from "./report.ts";
 import { needsPerson, type ShownJob } from "./shown-job.ts";
@@ -108,7 +108,7 @@ export async function jobsOf(
     isHeldUp(entry) || Boolean(entry.record && typeof entry.place === "object");
   const queues = [];
   for (const [, some] of groupBy(records, ({ address, queue }) => `${queue} ${address}`)) {
-    const entries = await entriesOf(context, some, scope === "all");
+    const entries = latestOf(await entriesOf(context, some, scope === "all"));
     const { address, queue } = some[0]!;
     queues.push({
       ...some[0]!,

@@ -54,7 +54,7 @@ function reportOf(
     failure: view.isDone ? null : job.failure,
     runs: job.runs,
     newFiles: [...job.newFiles],
-    costUsd: job.costUsd,
+    costUsd: costSince(entry, 0),
     changes: job.changes && { fileCount, added, removed, files },
     marks: marksOf(job),
     summary: job.summaries.join("\n\nLater:\n") || output,

@@ -11,7 +11,7 @@ import { KEPT_MS } from "../base/logs.ts";
 import { withContext } from "../base/source.ts";
 import { withLanding } from "../base/landing.ts";
 import { recordsOfQueues } from "../base/records.ts";
-import { addTasks, type Entry, listJobs } from "./listing.ts";
+import { addTasks, type Entry, latestOf, listJobs } from "./listing.ts";
 import { documentOf, reportsOf } from "./report.ts";
 import type { JobReport, RunDocument } from "../rules/document.ts";
 
@@ -86,7 +86,8 @@ export async function runStatus(
   const { id, ...settings } = options;
   const queues = checkQueueList([queue].flat());
   const state = await withContext(settings, ({ stateDirectory }) => stateDirectory);
-  const all = await listJobs({ backend, queues }, recordsOfQueues(state, backend, queues));
+  const records = recordsOfQueues(state, backend, queues);
+  const all = latestOf(await listJobs({ backend, queues }, records));
   await addTasksOfTargets(
     settings,
     all.filter(({ place }) => place !== "pending" && place !== "here"),

@@ -15,6 +15,7 @@ import {
   entryOf,
   hasEnded,
   hasVanished,
+  latestOf,
   listJobs,
   recordedPlace,
 } from "./listing.ts";
@@ -103,9 +104,9 @@ export async function announce(run: Run): Promise<void> {
 export function announceChange({ options, listed, beganAt }: Run, record: JobRecord): void {
   if (options.onJob === undefined) return;
   const item = listed.get(record.id);
-  const place = record.job.ending === null && record.lease !== null
-    ? "here"
-    : recordedPlace(record);
+  // A job that is retried has its old ending until its first step.
+  const isAtWork = record.lease !== null && record.events.at(-1)?.type !== "closed";
+  const place = isAtWork ? "here" : recordedPlace(record);
   const isSetAside = options.list !== undefined && record.list !== undefined && item === undefined;
   const entry = { ...entryOf(record, place), listed: item, isSetAside };
   options.onJob(reportsOf([entry], { since: beganAt, night: beganAt })[0]!);
@@ -114,7 +115,8 @@ export function announceChange({ options, listed, beganAt }: Run, record: JobRec
 export async function summarize(run: Run): Promise<RunDocument> {
   const { beganAt, options } = run;
   const all = await listJobs(run, recordsOf(run));
-  const entries = entriesOf(run, all);
+  const latest = latestOf(all);
+  const entries = entriesOf(run, latest);
   // A person may have approved a task since, or another host may have retried a job.
   const unsure = entries.filter(({ place, record, task, ending }) =>
     place === "gone" && !ending && !(record?.job.ending && isLanded(record.job.ending)) &&
@@ -130,7 +132,8 @@ export async function summarize(run: Run): Promise<RunDocument> {
   const times = { since: beganAt, night: startOfNight(all) };
   const document = documentOf(reportsOf(entries.map(asWritten), times));
   const named = new Set(entries.map(keyOf));
-  await options.onResult?.(document, reportsOf(all.filter((one) => !named.has(keyOf(one))), times));
+  const others = latest.filter((one) => !named.has(keyOf(one)) && !run.listed.has(one.id));
+  await options.onResult?.(document, reportsOf(others, times));
 
   for (const entry of all.filter(hasEnded)) {
     const { id, queue, record } = entry;
