@@ -6,7 +6,8 @@ import { cleanUp } from "../clone/cleanup.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { workBeyondTask } from "../clone/stray-work.ts";
 import { type Closing, endingAfter } from "../rules/ending.ts";
-import { newestTicket, type Task } from "../rules/task.ts";
+import { unreadNote } from "../rules/letters.ts";
+import { hasLanded, newestTicket, type Task } from "../rules/task.ts";
 import { isDeadLetter } from "../rules/view.ts";
 import type { Delivery } from "./delivery.ts";
 import { noteRefusal } from "./refusal.ts";
@@ -46,6 +47,10 @@ export async function close(delivery: Delivery, closing: Closing): Promise<Error
   await place.note({ type: "closed", ending });
   if (closing.do === "cancel") return null;
   if (closing.do === "acknowledge" || !isDeadLetter(ending)) {
+    const last = record.events.findLast(({ type }) => type === "retried" || type === "started");
+    if (delivery.parts.notes !== "" && last?.type !== "started" && hasLanded(task!)) {
+      tell("warn", unreadNote(record.id));
+    }
     const usual = ending.kind === "approval" ? "it needs approval" : "it has landed";
     tell("end", ending.kind === "incomplete" ? ending.reason! : usual);
     return null;

@@ -1,13 +1,17 @@
 /** Carries out what rules/list.ts has decided about the items of a list. */
 import { isAgentqError } from "../../errors.ts";
 import { formatDate } from "../../platform/format.ts";
+import { quietly } from "../../platform/quietly.ts";
 import type { RunOptions } from "../base/options.ts";
+import { amend, type JobRecord } from "../base/records.ts";
 import type { Ground, Listed } from "../base/run.ts";
+import { partsOf } from "../base/wording.ts";
 import type { PreviewDocument } from "../rules/document.ts";
 import type { Ending } from "../rules/events.ts";
-import { FROM_LIST, kindOfLetter } from "../rules/letters.ts";
+import { FROM_LIST, unreadNote } from "../rules/letters.ts";
 import type { Verdict } from "../rules/list.ts";
-import { viewOfEnding } from "../rules/view.ts";
+import { hasLanded } from "../rules/task.ts";
+import { isDeadLetter, viewOfEnding } from "../rules/view.ts";
 import { type Aside, jobsAside, setAside } from "./aside.ts";
 import { type Survey, surveyList } from "./survey.ts";
 
@@ -17,9 +21,6 @@ const HAS_SECRET: Verdict = {
   reason:
     "its text has a secret, which the queue in the origin would publish. Take it out of the list",
 };
-
-/** These dead letters say nothing once their item has landed. */
-const OUTDATED: readonly Ending["kind"][] = ["changed", "dismissed", "not-needed"];
 
 /** How an item that is held or skipped stands. */
 export function endingOfItem({ verdict, task, landing }: Listed): Ending | null {
@@ -67,20 +68,39 @@ async function enqueueItems(ground: Ground, items: readonly Listed[]): Promise<L
   }
 }
 
-/** A job that is done leaves no message and no outdated letter. A follower that is released returns. */
-async function tidy({ backend, queues: [queue] }: Ground, survey: Survey): Promise<void> {
+/** The item of a dead letter has landed after all. Its record takes that task, or goes if it has seen no work. */
+function settle(record: JobRecord, { task }: Listed): void {
+  const { job } = record;
+  if (job.ending === null || !isDeadLetter(job.ending)) return;
+  if (job.runs === 0 && job.task === null) amend(record, "remove");
+  else if (task && hasLanded(task) && job.task !== task.number) {
+    amend(record, [{ type: "adopted", task: task.number }]);
+  }
+}
+
+/** A job that has landed leaves no message and no dead letter. A follower that is released returns. */
+async function tidy(
+  { backend, queues: [queue] }: Ground,
+  survey: Survey,
+  onProgress: RunOptions["onProgress"],
+): Promise<void> {
   const failedIds: string[] = [];
-  for (const { id, verdict } of survey.listed.values()) {
-    const letters = survey.letters.get(id) ?? [];
-    if (verdict.do === "skip" && survey.messages.has(id)) await backend.cancel(queue!, id);
+  for (const item of survey.listed.values()) {
+    const { id, verdict } = item;
+    const [message, letters = []] = [survey.messages.get(id), survey.letters.get(id)];
+    if (verdict.do === "skip" && message) {
+      await backend.cancel(queue!, id);
+      if (partsOf(message).notes !== "") onProgress?.({ kind: "warn", id, text: unreadNote(id) });
+    }
     if (verdict.do === "retry") {
       await backend.failed.retry(queue!, [letters.at(-1)!.failedId]).catch((error) => {
         // Another machine has been quicker.
         if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
       });
     } else if (verdict.kind === "landed-earlier") {
-      const outdated = letters.filter(({ reason }) => OUTDATED.includes(kindOfLetter(reason)));
+      const outdated = letters.filter((letter) => partsOf(letter).item !== null);
       failedIds.push(...outdated.map(({ failedId }) => failedId));
+      for (const record of survey.records.get(id) ?? []) quietly(() => settle(record, item));
     }
   }
   if (failedIds.length > 0) await backend.failed.prune(queue!, { failedIds });
@@ -107,8 +127,8 @@ export async function enqueueList(
   const survey = await surveyList(ground, list, signal);
   const { listed, messages } = survey;
   const aside = jobsAside(survey, list);
+  await tidy(ground, survey, onProgress);
   await setAside(ground, survey, aside);
-  await tidy(ground, survey);
   const items = [...listed.values()];
   // These come first, because they start no agent, and so must not wait behind a cap.
   const held = items.filter(({ id, verdict }) => verdict.do === "hold" && !messages.has(id));
@@ -117,10 +137,8 @@ export async function enqueueList(
     listed.set(item.id, { ...item, verdict: HAS_SECRET });
   }
   for (const { id, title, action, reason } of previewOf(survey, aside)) {
-    const text = `${DONE[action]}${
-      reason === null ? "" : `, because ${reason.split("\n", 1)[0]}`
-    }: ${title}`;
-    onProgress?.({ kind: "list", id, text });
+    const why = reason === null ? "" : `, because ${reason.split("\n", 1)[0]}`;
+    onProgress?.({ kind: "list", id, text: `${title}: ${DONE[action]}${why}` });
   }
   return survey;
 }

@@ -9,6 +9,9 @@ export const CHANGED =
 export const CANCELLED = "it was cancelled";
 export const UNDONE = "it has landed, but is no longer on the branch";
 
+export const unreadNote = (id: string): string =>
+  `no agent got the note of the retry, because ${id} had landed already`;
+
 /** It ends the text of each job that a list has added. Only the notes of retries follow it. */
 export const FROM_LIST = "\n\n# agentq: This job is from a list.";
 
