@@ -157,7 +157,7 @@ export function openLiveView(
     known.set(key, job);
     titles.set(job.id, titleOf(job));
     if (job.outcome === "unfinished" && !job.isSetAside) ofRun.add(key);
-    if (!hasBegun) return;
+    if (!hasBegun || job.isSetAside) return;
     const { since = Date.now(), activity = "" } = busy.get(key) ?? {};
     if (job.state !== "working" && job.state !== "landing") busy.delete(key);
     else busy.set(key, { job, since, activity: job.stage === before?.stage ? activity : "" });

@@ -104,10 +104,15 @@ async function act(delivery: Delivery, step: Action, key: Key, facts: Facts): Pr
 export async function deliver(delivery: Delivery): Promise<Exit> {
   const { run, record, place, parts, signal, readKey } = delivery;
   const listed = parts.item === null ? undefined : run.listed.get(record.id);
+  const isOffList = run.options.list !== undefined && parts.item !== null && !listed;
+  // A job that has never begun had no record when the list was read.
+  if (isOffList && record.events.length === 0) {
+    record.update({}, { type: "listed", isSetAside: true });
+  }
   const admission = admit({
     ...record,
     clone: await place.enter(),
-    isOffList: run.options.list !== undefined && parts.item !== null && !listed,
+    isOffList,
     verdict: parts.isRetried ? null : listed?.verdict ?? null,
   });
   if (admission.do === "abandon") {
