@@ -150,10 +150,10 @@ function maxCostOf(flags: Flags): number | undefined {
 async function showStatus(
   context: Context,
   queues: readonly string[],
-  [id, ...more]: readonly string[],
+  words: readonly string[],
   flags: Flags,
 ): Promise<number> {
-  if (more.length > 0) throw new AgentqError("usage", "--status takes one job's id, and no agent");
+  const id = words.length === 0 ? undefined : words.join(" ");
   const { settings, signal } = context;
   const result = await withBackend(
     context,

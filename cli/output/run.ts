@@ -44,6 +44,13 @@ interface Layout {
 const MAX_REASON_LINES = 5;
 const MAX_WAITING = 20;
 
+/** An item that was removed fails each run of its list, until it is ticked or retried. */
+const needsYou = (job: JobReport): boolean =>
+  needsAnswer(job) ||
+  job.state === "removed" && !job.isSetAside && (job.line !== null || job.failed !== null);
+
+const isAtWork = ({ state }: JobReport): boolean => state === "working" || state === "landing";
+
 /** The question, or the end of the failure. The check's own lines say more than the reason of its refusal. */
 function explanationOf(
   { blocked, reason, failure, outcome, changes, activity }: JobReport,
@@ -117,8 +124,8 @@ function describeJobs(jobs: readonly JobReport[], morning: Morning, columns: num
   const hidden = new Set(showsAll ? [] : waiting.slice(MAX_WAITING));
   const linesOf = (some: JobReport[]): string[] => some.flatMap((job) => describeJob(job, layout));
   return paragraphs([
-    linesOf(rows.filter(needsAnswer)),
-    linesOf(rows.filter((job) => !needsAnswer(job) && !hidden.has(job))),
+    linesOf(rows.filter(needsYou)),
+    linesOf(rows.filter((job) => !needsYou(job) && !hidden.has(job))),
     hidden.size > 0
       ? [`To list ${hidden.size} more that wait: ${statusCommand(morning, { all: true })}`]
       : [],
@@ -127,7 +134,7 @@ function describeJobs(jobs: readonly JobReport[], morning: Morning, columns: num
 
 function headingOf(queue: string, branch: string | undefined, jobs: readonly JobReport[]): string {
   const end = jobs.reduce((latest, { endedAt }) => Math.max(latest, endedAt ?? 0), 0);
-  const isOver = end > 0 && jobs.every(({ state }) => state !== "working" && state !== "landing");
+  const isOver = end > 0 && !jobs.some(isAtWork);
   const until = isOver
     ? `, until ${new Date(end).toDateString().slice(0, 3)} ${timeOfDay(end)}`
     : "";
@@ -143,9 +150,12 @@ export function describeMorning(morning: Morning, columns: number): string {
   const aside = jobs.filter(({ isSetAside }) => isSetAside);
   const recent = jobs.filter(({ isRecent, isSetAside }) => isRecent && !isSetAside);
   // What still needs a person is never folded, because it may be why the run has failed.
-  const left = jobs.filter((job) => !job.isRecent && needsAnswer(job));
-  const earlier = jobs.filter((job) => !job.isRecent && !job.isSetAside && !needsAnswer(job));
-  const branch = [...earlier, ...left, ...recent].findLast((job) => job.branch !== null)?.branch ??
+  const left = jobs.filter((job) => !job.isRecent && needsYou(job));
+  const past = jobs.filter((job) => !job.isRecent && !job.isSetAside && !needsYou(job));
+  // Only a run's list knows of the others, so `--status` cannot list them.
+  const earlier = past.filter(({ startedAt, failed }) => startedAt !== null || failed !== null);
+  const unrecorded = past.length - earlier.length;
+  const branch = [...past, ...left, ...recent].findLast((job) => job.branch !== null)?.branch ??
     undefined;
   const say = (text: string): string[] => wrapped("", text, columns);
   const folded = [
@@ -161,7 +171,13 @@ export function describeMorning(morning: Morning, columns: number): string {
     ...folded.length > 0 && !showsAll
       ? [`To list them: ${statusCommand(morning, { all: true })}`]
       : [],
-    ...jobs.some(needsAnswer) ? say("To give up a job of a list, tick its box.") : [],
+    ...unrecorded > 0
+      ? say(`Landed earlier, with no record on this machine: ${counted(unrecorded, "job")}.`)
+      : [],
+    ...recent.some(({ outcome }) => outcome === "unfinished") && !recent.some(isAtWork)
+      ? say("The waiting jobs go on with the next run.")
+      : [],
+    ...jobs.some(needsYou) ? say("To give up a job of a list, tick its box.") : [],
     ...jobs.some(needsAnswer) ? [`For a job's log: ${statusCommand(morning)} TITLE`] : [],
     ...recent.some(({ changes }) => changes?.fileCount)
       ? [`For the diffs: ${spell("report", { branch })} --out ~/night.html`]

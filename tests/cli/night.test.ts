@@ -4,8 +4,9 @@ import fs from "node:fs";
 import process from "node:process";
 import { test } from "node:test";
 import { describeMorning } from "../../cli/output/run.ts";
-import { frame, resultLine } from "../../cli/output/run-live.ts";
+import { frame, openLiveView, resultLine } from "../../cli/output/run-live.ts";
 import { widthOf } from "../../src/platform/format.ts";
+import { failureOf } from "../../src/run/job/refusal.ts";
 
 const at = (minutes) => new Date(2027, 0, 5, 22, minutes).getTime();
 
@@ -15,6 +16,8 @@ const job = (title, state, outcome, more = {}) => ({
   ...{ isDone: state === "landed", isSetAside: false, waitsFor: null, marks: [], stage: null },
   ...{ reason: null, blocked: null, failure: null, command: null, failed: null, activity: null },
   ...{ changes: null, costUsd: 0.52, nightCostUsd: 0.52, endedAt: at(9) },
+  startedAt: at(0),
+  line: null,
   ...more,
 });
 const changes = (path, added, removed) => ({ fileCount: 1, added, removed, files: [{ path }] });
@@ -95,4 +98,39 @@ test("--all lists what is folded, with no command for a job that is set aside", 
 test("the block fits a low terminal", () => {
   const busy = Array(50).fill({ job: ENDED[0], since: 0, activity: "" });
   assert.equal(frame({ jobs: [], busy, beganAt: 0 }, { columns: 80, rows: 10 }, 0).length, 9);
+});
+
+test("an item that was removed has its command, however long ago it ran", () => {
+  const removed = (more) => {
+    const one = job("Old", "removed", "removed", { id: "old", isRecent: false, line: 1, ...more });
+    return morning(80, { jobs: [one] });
+  };
+  assert.match(removed({ failed: "old" }), /^ +agentq queue failed retry night old$/m);
+  assert.match(removed({ canBeSentBack: true }), /^ +agentq .* retry night old --note WHY$/m);
+  assert.doesNotMatch(removed({ failed: "old", isSetAside: true }), /retry/);
+});
+
+test("--all is not offered for jobs of which this machine has no record", () => {
+  const one = job("Old", "landed", "landed-earlier", { isRecent: false, startedAt: null });
+  assert.match(morning(80, { jobs: [one] }), /\n\nLanded earlier, .*: 1 job\.$/);
+});
+
+test("a job that is set aside gets no line when it returns to the queue", async () => {
+  const lines = [];
+  const progress = { line: (text) => lines.push(text), block() {}, clear() {} };
+  const view = openLiveView(progress, undefined, () => "night");
+  await view.show(asking);
+  view.show(job("Ticked", "waiting", "unfinished", { isSetAside: true }));
+  view.close();
+  assert.deepEqual(lines, ["night"]);
+});
+
+test("a failure shows the tests that failed, or else the check's last lines", () => {
+  const end = "# skipped 0\n# todo 0\n# duration_ms 9\na required check exited 1: node --test";
+  const failure = (report) => failureOf({ report, verify: { cmd: "node --test" } });
+  assert.equal(
+    failure(`ok 1 - pads\nnot ok 2 - trims\n${end}`),
+    "not ok 2 - trims\na required check exited 1: node --test",
+  );
+  assert.equal(failure(`# cancelled 1\n${end}`), end);
 });

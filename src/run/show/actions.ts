@@ -18,7 +18,7 @@ function retryCommand({ queue, id, failed }: JobReport, where: string, note = ""
     : `agentq queue failed retry${where} ${names}${flag}`;
 }
 
-/** The one command that the job's document and its line in a summary give. */
+/** The one command that the job's document gives. A script gets none that brings back what a person has removed. */
 export function commandOf(job: JobReport, where: string): string | null {
   const { command, outcome, queue, blocked } = job;
   if (command !== null) return command;
@@ -27,9 +27,13 @@ export function commandOf(job: JobReport, where: string): string | null {
   return job.failed !== null ? retryCommand(job, where, blocked ? "ANSWER" : "") : null;
 }
 
-/** The one command that answers a job which needs a person. No command brings back what a person has removed. */
+/** The one command that answers a job which needs a person, or brings back one that was removed. */
 export function answerOf(job: JobReport, where: string): string | null {
   const { id, outcome, command, failed, blocked, failure } = job;
+  if (job.state === "removed" && !job.isSetAside) {
+    if (job.canBeSentBack) return retryCommand(job, where, "WHY");
+    return failed === null ? command : retryCommand(job, where);
+  }
   if (!needsAnswer(job)) return null;
   if (outcome === "approval") return spell("approve", { key: id, branch: job.branch ?? undefined });
   if (blocked !== null) return retryCommand(job, where, "ANSWER");

@@ -30,9 +30,9 @@ scenario(
     const first = await runList(world, list);
     assert.match(first.stdout, /: 2 of 2 jobs landed\n/, first.stderr);
     assert.equal((await run(world.ada, ["run", "todo", "--status"])).stdout, first.stdout);
-    assert.match(first.stderr, /^\S+: added: One\n\S+: added: Two$/m);
+    assert.match(first.stderr, /^\S+: One: added\n\S+: Two: added$/m);
     const second = await runList(world, `${list}- [ ] Three\n`, otherMachine(world), "--json");
-    assert.match(second.stderr, /: skipped, because it landed on \d{4}-.* UTC: Two$/m);
+    assert.match(second.stderr, /: Two: skipped, because it landed on \d{4}-.* UTC$/m);
     assert.deepEqual(second.json.jobs.map(({ title, outcome }) => `${title} ${outcome}`), [
       "One landed-earlier",
       "Two landed-earlier",
@@ -68,11 +68,34 @@ scenario(
     const changed = json.jobs.find(({ id }) => id === "issue-1");
     assert.deepEqual([status, changed.state, world.show("issue-0")], [1, "needs-person", "New"]);
     assert.equal((await world.follow(changed.command)).status, 0);
-    for (const _night of [1, 2]) assert.equal((await runList(world, list)).status, 0);
+    for (const _night of [1, 2]) {
+      const { status, stdout, stderr } = await runList(world, list);
+      assert.equal(status, 0);
+      assert.match(stdout, /: 2 of 2 jobs landed\n/);
+      assert.doesNotMatch(stderr, /needs a person/);
+    }
+    const { jobs } = await runJson(world.ada, ["run", "todo", "--status", "fix", "the"]);
+    assert.deepEqual(jobs.map(({ title }) => title), ["Fix the import"]);
     assert.equal(world.show("issue-1"), "Fix the export\nFix the import");
     assert.match(readFileSync(join(world.marks, "prompt"), "utf8"), /landed with an earlier text/);
   },
 );
+
+scenario("a blocked item that lands from another machine is no problem here", async () => {
+  const world = await night("if once $id; then echo Why > .agentq-blocked; else touch $id; fi");
+  const list = issues({ 1: "One", 2: "Two" });
+  await runList(world, list);
+  const other = otherMachine(world);
+  assert.doesNotMatch((await run(other, ["run", "todo", "--status"])).stderr, /create/);
+  assert.equal((await runList(world, list, other)).status, 0);
+  const retry = (id) => run(world.ada, ["queue", "failed", "retry", "todo", id, "--note", "So"]);
+  await retry("issue-1");
+  const { status, stdout, stderr } = await runList(world, list);
+  assert.match(stderr, /no agent got the note of the retry, because issue-1 had landed/);
+  assert.deepEqual([status, (await runJson(world.ada, ["status"])).problems], [0, []]);
+  assert.equal((await run(world.ada, ["run", "todo", "--status"])).stdout, stdout);
+  assert.match((await retry("issue-2")).stderr, /issue-2 has landed/);
+});
 
 scenario("a closed issue is no problem, and returns with its task", async () => {
   const world = await night("touch $id; if once $id; then touch broken; else rm -f broken; fi");
@@ -183,6 +206,8 @@ scenario(
       "waiting",
       "landed",
     ]);
+    const { jobs } = await runJson(world.ada, ["run", "todo", "--status", "Three"]);
+    assert.ok(jobs[0].isSetAside);
     assert.equal(world.show(byTitle.Two.id), "Two\n\nnew");
     assert.doesNotMatch(git(world.origin.dir, "log", "--all", "--format=%B"), /\bnew\b/);
   },
