@@ -30,9 +30,8 @@ export function findOldCopy(
   if (!isRegular(current.mode) || !isRegular(proposed.mode)) return [];
   const fileAt = (commit: Oid) => files.at(graph.tree(commit), path);
   const oldest = moves.findIndex(({ tip }) => fileAt(tip).oid === proposed.oid);
-  const changes = moves.slice(0, oldest + 1)
+  const [last, earlier] = moves.slice(0, oldest + 1)
     .filter((move) => fileAt(move.tip).oid !== fileAt(move.landed).oid && !reverted.includes(move));
-  const [last, earlier] = changes;
   if (last === undefined || earlier === undefined) return [];
   if (isLockFile(path) || generatorOf?.(path) || isGenerated(attributes(path))) return [];
   const between = fileAt(last.tip);
@@ -48,14 +47,6 @@ export function findOldCopy(
   if (![...addedLines(files, proposed, between).keys()].some((key) => (lost.get(key) ?? 0) > 0)) {
     return [];
   }
-  const versions = changes.map(({ tip, landed }) => [fileAt(tip), fileAt(landed)] as const);
-  files.need(versions.flat());
-  const returned = addedLines(files, current, proposed);
-  const isTakenBack = ([before, after]: (typeof versions)[number]): boolean =>
-    [...addedLines(files, before, after).keys()].some((key) => (lost.get(key) ?? 0) > 0) ||
-    [...addedLines(files, after, before).keys()].some((key) => returned.has(key));
-  // Landings that have cancelled each other lose nothing, as when a list of known failures is worked off.
-  if (versions.filter(isTakenBack).length < 2) return [];
   const result = { ...proposed, path };
   const file = { base: proposed, side: current, other: proposed, result, latest: result };
   const hunks = lossesIn(files, file).losses.flatMap(({ hunk }) => hunk ?? []);

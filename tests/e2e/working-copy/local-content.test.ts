@@ -103,14 +103,19 @@ test("an old copy in a new, shallow clone is refused", () =>
     assert.match(await ada(`${copy}; save Help help; agentq submit`, 1), /old copy/);
   }));
 
-test("a list that is worked off again is no old copy", () =>
+// A list that is worked off has the same history, so it needs the printed --accept.
+test("an old copy is refused although later landings have cancelled each other", () =>
   withWorld(async ({ ada, origin }) => {
     await ada("save Start list; git push");
-    for (const [step, lines] of ["Start csv", "Start csv xml", "Start xml", "Start"].entries()) {
-      await ada(
-        `printf '%s\\n' ${lines} > list; echo ${step} >> app; agentq submit -m Step${step}`,
-      );
+    const submit = (lines, step) =>
+      `printf '%s\\n' ${lines} > list; echo ${step} >> steps; agentq submit -m Step${step}`;
+    for (const [step, lines] of ["Start auth", "Start auth debug", "Start auth"].entries()) {
+      await ada(submit(lines, step));
     }
+    const refused = await ada(submit("Start", 3), 1);
+    assert.match(refused, /old copy/);
+    assert.equal(git(origin, "show", "main:list"), "Start\nauth");
+    await ada(/agentq submit --accept \S+/.exec(refused)![0]);
     assert.equal(git(origin, "show", "main:list"), "Start");
   }));
 
