@@ -138,7 +138,7 @@ export async function enqueueList(
   }
   for (const { id, title, action, reason } of previewOf(survey, aside)) {
     const why = reason === null ? "" : `, because ${reason.split("\n", 1)[0]}`;
-    onProgress?.({ kind: "list", id, text: `${title}: ${DONE[action]}${why}` });
+    onProgress?.({ kind: "list", id, text: `${DONE[action]}: ${title}${why}` });
   }
   return survey;
 }

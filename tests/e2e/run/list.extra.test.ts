@@ -30,9 +30,9 @@ scenario(
     const first = await runList(world, list);
     assert.match(first.stdout, /: 2 of 2 jobs landed\n/, first.stderr);
     assert.equal((await run(world.ada, ["run", "todo", "--status"])).stdout, first.stdout);
-    assert.match(first.stderr, /^\S+: One: added\n\S+: Two: added$/m);
+    assert.match(first.stderr, /^\S+: added: One\n\S+: added: Two$/m);
     const second = await runList(world, `${list}- [ ] Three\n`, otherMachine(world), "--json");
-    assert.match(second.stderr, /: Two: skipped, because it landed on \d{4}-.* UTC$/m);
+    assert.match(second.stderr, /: skipped: Two, because it landed on \d{4}-.* UTC$/m);
     assert.deepEqual(second.json.jobs.map(({ title, outcome }) => `${title} ${outcome}`), [
       "One landed-earlier",
       "Two landed-earlier",
