@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
+import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { test } from "node:test";
 import { openRepository } from "../../../src/git/repository/repository.ts";
@@ -27,12 +28,13 @@ test("a run with a Python install borrows only the interpreter and installers, o
   }
 
   const base = fs.realpathSync(tempDir());
-  write(base, "python3.13", "");
+  fs.writeFileSync(`${base}/python3.13`, '#!/bin/sh\necho "$0" "$@"\n', { mode: 0o755 });
   fs.symlinkSync(`${base}/python3.13`, `${top}/.venv/bin/python3`);
   write(top, ".venv/bin/uv", "");
   const [lent] = pathWith("uv sync").split(":");
   assert.deepEqual(fs.readdirSync(lent).sort(), ["python3", "uv"]);
-  assert.equal(fs.readlinkSync(`${lent}/python3`), `${base}/python3.13`);
+  // A new environment records this path, so it must outlast the run.
+  assert.equal(String(execFileSync(`${lent}/python3`, ["-V"])), `${base}/python3.13 -V\n`);
 
   write(top, ".venv/conda-meta/history", "");
   assert.equal(pathWith("uv sync"), PATH);

@@ -2,6 +2,8 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { namesIn } from "../../../git/files.ts";
+import { findShell } from "../../../platform/process/shell.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
 import { realPath } from "./checkouts.ts";
 
 /** A path in a clone of the project. */
@@ -29,18 +31,30 @@ export function ignoredEntries({ real, top, isIgnored }: Found, scratch: string)
   if (names.some((name) => isIgnored(join(real, name)) && !statOf(name)?.isDirectory())) {
     return [real];
   }
-  return linkAll(names, (name) => join(real, name), scratch);
+  return fill(scratch, names, (name, path) => fs.symlinkSync(join(real, name), path));
 }
 
-/** What an install needs of a virtual environment. Its Python is the one that it was made from, without its packages. */
+/**
+ * What an install needs of a virtual environment. Its Python is the one that it was made from, without its packages.
+ * These are scripts, because a Python that is called through a link takes the link's folder for its home.
+ */
 export function pythonInstallers({ real }: Found, scratch: string): string[] {
   const names = namesIn(real).filter((name) => /^(python[\d.]*|uvx?|poetry)$/.test(name));
-  return linkAll(names, (name) => realPath(join(real, name)), scratch);
+  return fill(scratch, names, (name, path) => {
+    const program = shellWord(realPath(join(real, name)));
+    fs.writeFileSync(path, `#!${findShell() ?? "/bin/sh"}\nexec ${program} "$@"\n`, {
+      mode: 0o755,
+    });
+  });
 }
 
-function linkAll(names: string[], targetOf: (name: string) => string, scratch: string): string[] {
+function fill(
+  scratch: string,
+  names: string[],
+  create: (name: string, path: string) => void,
+): string[] {
   if (names.length === 0) return [];
   fs.mkdirSync(scratch, { recursive: true });
-  for (const name of names) fs.symlinkSync(targetOf(name), join(scratch, name));
+  for (const name of names) create(name, join(scratch, name));
   return [scratch];
 }
