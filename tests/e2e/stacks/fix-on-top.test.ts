@@ -105,15 +105,29 @@ for (const [settings, { setUp, submit }] of Object.entries(SET_UPS)) {
   }
 }
 
-scenario("combined tasks keep both checks, and the key", () =>
-  withWorld(async ({ ada, files }) => {
+scenario(
+  "combined tasks keep the check that failed, and the key",
+  () =>
+    withWorld(async ({ ada, files }) => {
+      const text = await ada(
+        `save One one; agentq submit --verify-cmd 'test -f fix' --no-wait; agentq land
+      save Fix fix one; agentq submit --key job`,
+        1,
+      );
+      const command = hintAfter("make them one", text);
+      assert.match(command, /--verify-cmd 'test -f fix'.*--key job/);
+      await ada(`${command}; agentq wait --key job`);
+      assert.deepEqual(files(), ["fix", "one"]);
+    }),
+);
+
+scenario("tasks with different checks are not offered as one", () =>
+  withWorld(async ({ ada }) => {
     const text = await ada(
       `save One one; agentq submit --verify-cmd 'test -f fix' --no-wait; agentq land
-      save Fix fix one; agentq submit --key job --verify-cmd 'test -f one'`,
+      save Fix fix one; agentq submit --verify-cmd 'test -f one'`,
       1,
     );
-    const command = hintAfter("make them one", text);
-    assert.match(command, /--verify-cmd .*test -f fix.* && .*test -f one.*--key job/);
-    await ada(`${command}; agentq wait --key job`);
-    assert.deepEqual(files(), ["fix", "one"]);
+    assert.doesNotMatch(text, /make them one/);
+    assert.match(text, /agentq reopen 0/);
   }));

@@ -1,6 +1,4 @@
 /** Work that was submitted above a failed task may have been its fix. Only the agent knows. */
-import type { Flags } from "../../../../advice/command.ts";
-import { shellWord } from "../../../../platform/process/shell-word.ts";
 import { spell } from "../../../../advice/spell.ts";
 import { REASONS } from "../../../queue/chain/reasons.ts";
 import type { ResultDocument } from "../../../reports/documents/result-schema.ts";
@@ -24,18 +22,6 @@ function pairOf(tasks: readonly Task[], reported: Task): [Task | undefined, Task
     : [reported, tasksAbove(tasks, reported)[0]];
 }
 
-/** The combined task would inherit only the upper one's check, although the lower one's may be what failed. */
-function checkOfBoth({ flags: lower }: Task, { flags: upper }: Task): Flags {
-  if (!lower.verifyCmd || lower.verifyCmd === upper.verifyCmd) return {};
-  if (!upper.verifyCmd) return { verifyCmd: lower.verifyCmd, verifyTimeout: lower.verifyTimeout };
-  // A shell of its own keeps a comment in one check from swallowing the other.
-  const [first, second] = [lower.verifyCmd, upper.verifyCmd].map(shellWord);
-  return {
-    verifyCmd: `(eval ${first}) && (eval ${second})`,
-    verifyTimeout: (lower.verifyTimeout ?? 0) + (upper.verifyTimeout ?? 0),
-  };
-}
-
 /** The command that makes one task of a failed one and the next above it. */
 export function offerToCombine(tasks: readonly Task[], reported: Task): ResultDocument["combine"] {
   const [failed, above] = pairOf(tasks, reported);
@@ -47,12 +33,16 @@ export function offerToCombine(tasks: readonly Task[], reported: Task): ResultDo
   if (above?.base !== failed.head || above.mark || isCalledOff(above)) return undefined;
   const number = firstTicket(above);
   if (number === undefined || above.worktree !== failed.worktree) return undefined;
+  const { verifyCmd, verifyTimeout } = failed.flags;
+  const upperCheck = above.flags.verifyCmd;
+  // A task has one check of its own, and neither may be dropped.
+  if (verifyCmd && upperCheck && verifyCmd !== upperCheck) return undefined;
   const command = spell("submit", {
     candidate: above.head.slice(0, 12),
     include: failed.head.slice(0, 12),
     title: failed.title,
     again: true,
-    ...checkOfBoth(failed, above),
+    ...(verifyCmd && !upperCheck && { verifyCmd, verifyTimeout }),
     key: above.flags.key ?? null,
   });
   return { failed: firstTicket(failed)!, fix: number, command };
