@@ -192,7 +192,9 @@ scenario("a first set-up that was repaired lands without its refused commit", as
   await runJson(agent, ["init", "--verify-cmd", "test -f missing"]);
   await runJson(agent, ["submit", "-m", "Set up agentq"], 1);
   await runJson(agent, ["reopen", "0"]);
-  addSettings(agent, { verify: ["test -f main.c"] });
+  const committer = { name: "Bot", email: "bot@example.com" };
+  addSettings(agent, { verify: ["test -f main.c"], committer });
   assert.equal((await runJson(agent, ["submit"])).method, "squash");
-  assert.equal(git(origin.dir, "log", "--format=%s", "main", "--", "agentq.json"), "Set up agentq");
+  const log = git(origin.dir, "log", "--format=%cn: %s", "main", "--", "agentq.json");
+  assert.equal(log, "Bot: Set up agentq");
 });
