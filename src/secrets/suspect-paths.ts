@@ -22,7 +22,7 @@ const BYTECODE = /^((?:.*\/)?__pycache__)\/[^/]+\.py[co]$/s;
 const BACKUP = /^(?:(.*)(?:\.bak|\.orig|\.rej|~)|(.*\/)?\.([^/]+)\.sw[op])$/s;
 
 const PRIVATE_AGENT_FILE =
-  /(?:^|\/)(?:CLAUDE\.local\.md|\.claude\/(?:settings\.local\.json|scheduled_tasks\.lock)|\.codex\/auth\.json|\.gemini\/oauth_creds\.json|\.aider\.(?:chat\.history\.md|input\.history|tags\.cache[^/]*\/.+))$/;
+  /(?:^|\/)(?:\.agentq-plan|CLAUDE\.local\.md|\.claude\/(?:settings\.local\.json|scheduled_tasks\.lock)|\.codex\/auth\.json|\.gemini\/oauth_creds\.json|\.aider\.(?:chat\.history\.md|input\.history|tags\.cache[^/]*\/.+))$/;
 /** A sandbox keeps commands from creating these, by mounting over an empty file that it makes for the purpose. */
 const MOUNT_POINT =
   /(?:^|\/)\.(?:bashrc|bash_profile|zshrc|zprofile|profile|gitconfig|gitmodules|ripgreprc|mcp\.json|idea|vscode|codex|agents|claude(?:\/(?!\.(?:git)?keep$)[^/]+)?)$/;

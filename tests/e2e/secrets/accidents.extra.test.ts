@@ -37,7 +37,14 @@ for (const settings of [SETTINGS, { secrets: { guard: "off" } }]) {
 
 scenario("private files stay out, and the guard stops those that git has committed", async () => {
   const { ada, files } = newWorld(SETTINGS);
-  for (const path of ["CLAUDE.local.md", ".claude/settings.local.json", ".claude/settings.json"]) {
+  for (
+    const path of [
+      ".agentq-plan",
+      "CLAUDE.local.md",
+      ".claude/settings.local.json",
+      ".claude/settings.json",
+    ]
+  ) {
     write(ada.dir, path, `"${path}"\n`);
   }
   await runJson(ada, ["submit", "-m", "Work"]);
