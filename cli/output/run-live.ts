@@ -115,7 +115,7 @@ export function openLiveView(
   const ofRun = new Set<string>();
   const busy = new Map<string, Busy>();
   /** What was last said about each job's wait. */
-  const told = new Map<string, string>();
+  const printed = new Map<string, string>();
   const beganAt = Date.now();
   let hasBegun = false;
   let timer: ReturnType<typeof setInterval> | undefined;
@@ -144,8 +144,8 @@ export function openLiveView(
   }
 
   function isNews(id: string, news: string): boolean {
-    const isNew = told.get(id) !== news;
-    told.set(id, news);
+    const isNew = printed.get(id) !== news;
+    printed.set(id, news);
     return isNew;
   }
 
