@@ -1,14 +1,16 @@
 /** Carries out what rules/list.ts has decided about the items of a list. */
 import { isAgentqError } from "../../errors.ts";
 import { formatDate } from "../../platform/format.ts";
+import { groupBy } from "../../platform/group-by.ts";
 import { quietly } from "../../platform/quietly.ts";
+import type { DeadLetter } from "../../queuefs/contract.ts";
 import type { RunOptions } from "../base/options.ts";
 import { amend, type JobRecord } from "../base/records.ts";
 import type { Ground, Listed } from "../base/run.ts";
 import { partsOf } from "../base/wording.ts";
 import type { PreviewDocument } from "../rules/document.ts";
 import type { Ending } from "../rules/events.ts";
-import { FROM_LIST, unreadNote } from "../rules/letters.ts";
+import { FROM_LIST, parentIn, unreadNote } from "../rules/letters.ts";
 import type { Verdict } from "../rules/list.ts";
 import { hasLanded } from "../rules/task.ts";
 import { isDeadLetter, viewOfEnding } from "../rules/view.ts";
@@ -85,6 +87,15 @@ async function tidy(
   onProgress: RunOptions["onProgress"],
 ): Promise<void> {
   const failedIds: string[] = [];
+  const retry = ({ failedId }: DeadLetter) =>
+    backend.failed.retry(queue!, [failedId]).catch((error) => {
+      // Another machine has been quicker.
+      if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
+    });
+  const followersByHand = groupBy(
+    [...survey.letters.values()].flat().filter((letter) => partsOf(letter).item === null),
+    ({ reason }) => parentIn(reason),
+  );
   for (const item of survey.listed.values()) {
     const { id, verdict } = item;
     const [message, letters = []] = [survey.messages.get(id), survey.letters.get(id)];
@@ -93,11 +104,9 @@ async function tidy(
       if (partsOf(message).notes !== "") onProgress?.({ kind: "warn", id, text: unreadNote(id) });
     }
     if (verdict.do === "retry") {
-      await backend.failed.retry(queue!, [letters.at(-1)!.failedId]).catch((error) => {
-        // Another machine has been quicker.
-        if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
-      });
+      await retry(letters.at(-1)!);
     } else if (verdict.kind === "landed-earlier") {
+      for (const follower of followersByHand.get(id) ?? []) await retry(follower);
       const outdated = letters.filter((letter) => partsOf(letter).item !== null);
       failedIds.push(...outdated.map(({ failedId }) => failedId));
       for (const record of survey.records.get(id) ?? []) quietly(() => settle(record, item));

@@ -82,8 +82,12 @@ scenario(
 );
 
 scenario("a blocked item that lands from another machine is no problem here", async () => {
-  const world = await night("if once $id; then echo Why > .agentq-blocked; else touch $id; fi");
+  const world = await night(
+    "if test $id != page && once $id; then echo Why > .agentq-blocked; else touch $id; fi",
+  );
   const list = issues({ 1: "One", 2: "Two" });
+  await runList(world, list);
+  await runJson(world.ada, ["queue", "enqueue", "todo", "--id", "page", "Page\nAfter: issue-2"]);
   await runList(world, list);
   const other = otherMachine(world);
   assert.doesNotMatch((await run(other, ["run", "todo", "--status"])).stderr, /create/);
@@ -92,6 +96,7 @@ scenario("a blocked item that lands from another machine is no problem here", as
   await retry("issue-1");
   const { status, stdout, stderr } = await runList(world, list);
   assert.match(stderr, /no agent got the note of the retry, because issue-1 had landed/);
+  assert.match(stdout, /^landed +Page/m);
   assert.deepEqual([status, (await runJson(world.ada, ["status"])).problems], [0, []]);
   assert.equal((await run(world.ada, ["run", "todo", "--status"])).stdout, stdout);
   assert.match((await retry("issue-2")).stderr, /issue-2 has landed/);
