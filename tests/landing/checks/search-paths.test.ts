@@ -31,6 +31,8 @@ test("a run with a Python install borrows only the interpreter and installers, o
   fs.writeFileSync(`${base}/python3.13`, '#!/bin/sh\necho "$0" "$@"\n', { mode: 0o755 });
   fs.symlinkSync(`${base}/python3.13`, `${top}/.venv/bin/python3`);
   write(top, ".venv/bin/uv", "");
+  write(top, ".venv/bin/python", "a copy, which finds the environment's packages");
+  fs.symlinkSync(`${base}/uninstalled`, `${top}/.venv/bin/python3.9`);
   const [lent] = pathWith("uv sync").split(":");
   assert.deepEqual(fs.readdirSync(lent).sort(), ["python3", "uv"]);
   // A new environment records this path, so it must outlast the run.

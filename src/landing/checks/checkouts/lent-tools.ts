@@ -1,6 +1,6 @@
 /** Lends some of the tools in a folder of the `PATH`, without the clone's sources or packages beside them. */
 import fs from "node:fs";
-import { join } from "node:path";
+import { dirname, join } from "node:path";
 import { namesIn } from "../../../git/files.ts";
 import { findShell } from "../../../platform/process/shell.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
@@ -39,7 +39,13 @@ export function ignoredEntries({ real, top, isIgnored }: Found, scratch: string)
  * These are scripts, because a Python that is called through a link takes the link's folder for its home.
  */
 export function pythonInstallers({ real }: Found, scratch: string): string[] {
-  const names = namesIn(real).filter((name) => /^(python[\d.]*|uvx?|poetry)$/.test(name));
+  const names = namesIn(real).filter((name) => {
+    if (!/^(python[\d.]*|uvx?|poetry)$/.test(name) || !fs.existsSync(join(real, name))) {
+      return false;
+    }
+    // A Python that was copied into the environment would bring its packages.
+    return !name.startsWith("python") || dirname(realPath(join(real, name))) !== real;
+  });
   return fill(scratch, names, (name, path) => {
     const program = shellWord(realPath(join(real, name)));
     fs.writeFileSync(path, `#!${findShell() ?? "/bin/sh"}\nexec ${program} "$@"\n`, {
