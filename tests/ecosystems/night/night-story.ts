@@ -59,7 +59,7 @@ await shell(`${blockWith("--note")}
 // A reported limit uses no attempt.
 const second = start(`AGENTQ_BACKOFF=2 AGENTQ_MAX_ATTEMPTS=1 ${night}`);
 // A paused worker tries one job, which may be the same each time.
-const goesOn = () => limited.size === 2 && /(two|three): the agent goes on/.test(second.output);
+const goesOn = () => limited.size === 2 && /paused[^]*working +Add t/.test(second.output);
 await until("a job to go on", goesOn, 120);
 assert.match(second.output, /paus/);
 assert.deepEqual([...limited].sort(), ["three", "two"]);
