@@ -3,7 +3,8 @@ import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { join, resolve } from "node:path";
 import { git, tempDir } from "./git.ts";
-import { needs, RELEASED_COMMITS } from "./groups.ts";
+import { needs } from "./groups.ts";
+import { RELEASED_COMMITS } from "./release-commits.ts";
 
 const root = resolve(import.meta.dirname!, "../..");
 
