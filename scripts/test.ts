@@ -7,7 +7,8 @@
  *   npm test -- --all-groups          a test that this machine cannot run counts as failed
  *   npm test -- --no-compile          with dist/agentq as it is
  *   npm test -- --machine 2/4         the second of four shares, which take about equally long
- *   npm run test:all                  everything that CI runs, after installing the programs for it
+ *   npm test -- --ci                  the fixed set and the changed files, after installing their programs
+ *   npm run test:all                  everything that `.ci/run --all` runs, after installing the programs for it
  *   npm run test:all -- --skip-quick  only what `npm test` leaves out
  *   npm run test:long                 those and test/long-only.ts, at their full size
  *
@@ -18,6 +19,7 @@ import { existsSync } from "node:fs";
 import { delimiter, join, resolve } from "node:path";
 import process from "node:process";
 import { parseArgs } from "node:util";
+import { changedFiles } from "./test/changed.ts";
 import { installFromCondaForge } from "./test/conda.ts";
 import { installCommand, installDebianPackages, isMissing, packagesOf } from "./test/debian.ts";
 import { checkJob, type Job, type Outcome, testJob, type TestOptions } from "./test/jobs.ts";
@@ -28,6 +30,7 @@ import {
   LONG_STATIC_CHECKS,
   plan,
   type PlannedTest,
+  type Selection,
   STATIC_CHECKS,
 } from "./test/plan.ts";
 import { scratchRoot } from "./test/scratch.ts";
@@ -126,6 +129,7 @@ async function main(): Promise<void> {
     allowPositionals: true,
     options: {
       long: { type: "boolean" },
+      ci: { type: "boolean" },
       all: { type: "boolean" },
       "skip-quick": { type: "boolean" },
       "all-groups": { type: "boolean" },
@@ -139,11 +143,16 @@ async function main(): Promise<void> {
     values;
   process.chdir(resolve(import.meta.dirname!, ".."));
   prepareEnvironment(long);
-  const scope = long ? "long" : values.all ? "all" : "quick";
+  let scope: Selection["scope"] = long ? "long" : values.all ? "all" : values.ci ? "ci" : "quick";
+  const changed = scope === "ci" ? changedFiles() : [];
+  if (!changed) {
+    console.log("git cannot compare this checkout with the last release, so all files run.");
+    scope = "all";
+  }
   const machine = parseMachine(values.machine);
   // Machines must agree on their shares, so the times that one has recorded do not count.
   const times = machine.count > 1 ? readSavedTimes() : readTimes();
-  const planned = plan({ paths: positionals, scope, skipQuick }, times);
+  const planned = plan({ paths: positionals, scope, changed, skipQuick }, times);
   const tests = shareOf(machine, planned, times);
   if (scope !== "quick") {
     const files = planned.map(({ file }) => file).filter(mayUsePrograms);

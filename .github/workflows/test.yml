@@ -34,4 +34,4 @@ jobs:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
       - name: Test
-        run: .ci/run --machine ${{ matrix.machine }}/${{ strategy.job-total }}
+        run: .ci/run --all --machine ${{ matrix.machine }}/${{ strategy.job-total }}

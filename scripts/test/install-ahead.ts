@@ -1,5 +1,10 @@
-/** Installs conda-forge's programs for `test:all` ahead of time. If this fails, `test:all` tries again. */
+/** Installs conda-forge's programs for `npm test -- --ci` or `--all` ahead of time. If this fails, that command tries again. */
+import process from "node:process";
+import { changedFiles } from "./changed.ts";
 import { installFromCondaForge } from "./conda.ts";
 import { plan } from "./plan.ts";
 
-for (const test of plan({ paths: [], scope: "all" })) installFromCondaForge(test);
+const changed = process.argv.includes("--all") ? undefined : changedFiles();
+for (const test of plan({ paths: [], scope: changed ? "ci" : "all", changed })) {
+  installFromCondaForge(test);
+}

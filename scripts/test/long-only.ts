@@ -5,7 +5,7 @@
 import { COVERED_ELSEWHERE } from "./covered-elsewhere.ts";
 import { FURTHER_ROWS } from "./further-rows.ts";
 
-/** These run at the quick size only if the command names a path. */
+/** These run at the quick size only if the command names a path, or in `.ci/run` if they have changed. */
 export const LONG_FILES: readonly string[] = [
   // The fakes of hosts/ and plain git servers play these stories, and gitea-contract covers Gitea's API.
   "services/gitea-labels.",

@@ -2,12 +2,16 @@
 
 /**
  * - `quick`: `npm test`. Such a file needs only Node, git and a shell: no root, network or git history.
- * - `rest`: `npm run test:all` and CI, which also run the quick files.
+ * - `fixed`: `.ci/run`. With the quick files, these are its fixed set.
+ * - `rest`: `npm run test:all` and `.ci/run --all`, which also run the fixed set. `.ci/run` runs such a file if it has changed.
  * - `manual`: only a command that names its path.
  */
-export type Suite = "quick" | "rest" | "manual";
+export type Suite = "quick" | "fixed" | "rest" | "manual";
 
-/** A key is the start of a path below tests/, and the longest match decides. A file without a match is in `rest`. */
+/**
+ * A key is the start of a path below tests/, and the longest match decides. A file without a match is in `fixed`.
+ * An extra file is in `rest`, unless it is manual or its key ends with `.extra.`.
+ */
 export const SUITES: Readonly<Record<string, Suite>> = {
   "acceptance/shell-http.": "quick",
   "advice/": "quick",
@@ -27,22 +31,32 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   "store/": "quick",
 
   // These need namespaces, ssh-keygen and gpg, or mounts.
-  "landing/queue/lander-liveness.": "rest",
-  "landing/lander/methods/signing.": "rest",
-  "store/init.": "rest",
+  "landing/queue/lander-liveness.": "fixed",
+  "landing/lander/methods/signing.": "fixed",
+  "store/init.": "fixed",
 
   // These are the costliest of their folder.
-  "landing/checks/runner.": "rest",
-  "landing/checks/settings.": "rest",
-  "landing/clone/tasks/checkpoint.": "rest",
-  "landing/lander/defects.": "rest",
-  "landing/lander/passing-refusal.": "rest",
-  "landing/lander/rebases.": "rest",
-  "landing/lander/train/delays.": "rest",
-  "landing/lander/train/probes.": "rest",
-  "landing/lander/train/rules.": "rest",
-  "landing/lander/train/unchecked.": "rest",
-  "landing/queue/chain.": "rest",
+  "landing/checks/runner.": "fixed",
+  "landing/checks/settings.": "fixed",
+  "landing/clone/tasks/checkpoint.": "fixed",
+  "landing/lander/defects.": "fixed",
+  "landing/lander/passing-refusal.": "fixed",
+  "landing/lander/rebases.": "fixed",
+  "landing/lander/train/delays.": "fixed",
+  "landing/lander/train/probes.": "fixed",
+  "landing/lander/train/rules.": "fixed",
+  "landing/lander/train/unchecked.": "fixed",
+  "landing/queue/chain.": "fixed",
+
+  // These need services, packaging or earlier releases.
+  "e2e/package/": "rest",
+  "e2e/stacks/upgrade.": "rest",
+  "released/": "rest",
+  "services/": "rest",
+
+  // These find faults that the other files of the fixed set miss.
+  "landing/lander/train/simulation.extra.": "fixed",
+  "released/stored-data.": "fixed",
 
   // These install gigabytes of compilers.
   "ecosystems/": "manual",
@@ -61,6 +75,7 @@ export function suiteOf(file: string): Suite {
   const match = Object.keys(SUITES).filter((start) => file.startsWith(`tests/${start}`)).sort().at(
     -1,
   );
-  const suite = match === undefined ? "rest" : SUITES[match]!;
-  return suite === "quick" && isExtra(file) ? "rest" : suite;
+  const suite = match === undefined ? "fixed" : SUITES[match]!;
+  if (suite === "manual" || match?.endsWith(".extra.")) return suite;
+  return isExtra(file) ? "rest" : suite;
 }

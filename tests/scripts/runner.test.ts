@@ -4,6 +4,7 @@ import { readFileSync, rmSync, writeFileSync } from "node:fs";
 import { relative, resolve } from "node:path";
 import process from "node:process";
 import { test } from "node:test";
+import { changedFiles } from "../../scripts/test/changed.ts";
 import { ALL_PACKAGES, packagesOf } from "../../scripts/test/debian.ts";
 import { testJob } from "../../scripts/test/jobs.ts";
 import { runInLanes } from "../../scripts/test/lanes.ts";
@@ -35,7 +36,7 @@ import {
   saveTimes,
   secondsOf,
 } from "../../scripts/test/times.ts";
-import { tempDir, write } from "../helpers/git.ts";
+import { git, tempDir, write } from "../helpers/git.ts";
 
 const runs = (selection) => plan({ paths: [], scope: "quick", ...selection });
 const files = (selection) => runs(selection).map(({ file }) => file);
@@ -199,17 +200,68 @@ test("the lists of the plan name tests that exist", () => {
   }
 });
 
-test("the two stages of CI have each run of test:all once", () => {
+test("the two stages of CI have each run once", () => {
   const names = (selection) => runs(selection).map((run) => testJob(run, {}).name);
+  for (const scope of ["ci", "all"]) {
+    assert.deepEqual(
+      [...names({}), ...names({ scope, skipQuick: true })].sort(),
+      [...new Set(names({ scope }))].sort(),
+    );
+  }
+});
+
+test("the fixed set needs nothing from conda-forge, and less than half of the time", () => {
+  const fixed = runs({ scope: "ci" });
   assert.deepEqual(
-    [...names({}), ...names({ scope: "all", skipQuick: true })].sort(),
-    [...new Set(names({ scope: "all" }))].sort(),
+    fixed.filter((run) => run.program || run.newestGit || run.redis || run.nodes),
+    [],
   );
+  const times = readSavedTimes();
+  const cost = (scope) => files({ scope }).reduce((sum, file) => sum + secondsOf(file, times), 0);
+  assert.ok(cost("ci") < cost("all") / 2, `${cost("ci")} s of ${cost("all")} s`);
+});
+
+test("a changed file joins the fixed set with all its runs, unless it is manual or gone", () => {
+  const paths = ["tests/e2e/package/install.extra.test.ts", "tests/git/objects.test.ts"];
+  const changed = [...paths, ...files({ paths: ["tests/scratch"] }), "tests/gone.test.ts"];
+  const chosen = runs({ scope: "ci", changed });
+  const isListed = ({ file }) => paths.includes(file);
+  assert.deepEqual(chosen.filter(isListed), runs({ scope: "all", paths }));
+  assert.deepEqual(
+    chosen.filter((run) => !isListed(run)),
+    runs({ scope: "ci" }).filter((run) => !isListed(run)),
+  );
+});
+
+test("a file has changed if it has a new line, and a shallow clone cannot tell", () => {
+  const root = tempDir();
+  git(root, "init", "-q");
+  for (const name of ["same", "altered", "shortened", "moved", "deleted", "unstaged"]) {
+    write(root, `tests/${name}`, `${name}\nend\n`);
+  }
+  write(root, ".gitignore", "ignored\n");
+  git(root, "add", ".");
+  git(root, "commit", "-qm", "Release");
+  const release = git(root, "rev-parse", "HEAD");
+  write(root, "tests/altered", "other\nend\n");
+  write(root, "tests/shortened", "end\n");
+  git(root, "mv", "tests/moved", "tests/né w");
+  git(root, "rm", "-q", "tests/deleted");
+  git(root, "commit", "-qam", "Work");
+  for (const name of ["unstaged", "untracked", "ignored"]) write(root, `tests/${name}`, "new\n");
+  assert.deepEqual(
+    changedFiles(release, root),
+    ["altered", "né w", "unstaged", "untracked"].map((name) => `tests/${name}`),
+  );
+
+  const shallow = tempDir();
+  git(shallow, "clone", "-q", "--depth=1", `file://${root}`, ".");
+  assert.equal(changedFiles(release, shallow), undefined);
 });
 
 test("machines have each run once, in shares that take equally long", () => {
   const times = readSavedTimes();
-  for (const scope of ["quick", "all", "long"]) {
+  for (const scope of ["quick", "ci", "all", "long"]) {
     const all = plan({ paths: [], scope }, times);
     const shares = ["1/3", "2/3", "3/3"].map((text) => shareOf(parseMachine(text), all, times));
     const places = shares.flat().map((run) => all.indexOf(run));
@@ -225,16 +277,26 @@ test("machines have each run once, in shares that take equally long", () => {
 });
 
 test("a new file reaches CI without an entry, and a wrong path is an error", () => {
-  const suites = ["new/one", "merge/new", "merge/new.extra", "store/init"]
-    .map((name) => suiteOf(`tests/${name}.test.ts`));
-  assert.deepEqual(suites, ["rest", "quick", "rest", "rest"]);
+  const suites = {
+    "new/one": "fixed",
+    "new/one.extra": "rest",
+    "merge/new": "quick",
+    "merge/new.extra": "rest",
+    "store/init": "fixed",
+    "services/new": "rest",
+    "landing/lander/train/simulation.extra": "fixed",
+    "ecosystems/new.extra": "manual",
+  };
+  for (const [name, suite] of Object.entries(suites)) {
+    assert.equal(suiteOf(`tests/${name}.test.ts`), suite, name);
+  }
   assert.throws(() => files({ paths: ["tests/missing"] }), /no test file/);
 });
 
 test("a file asks for the programs of its helpers, and CI for all programs", () => {
   assert.deepEqual(packagesOf(["tests/git/history.test.ts"]), []);
   assert.deepEqual(packagesOf(["tests/queuefs/depth.test.ts"]), ["redis-server", "redis-tools"]);
-  const rest = files({ scope: "all" }).filter((file) => suiteOf(file) === "rest");
+  const rest = files({ scope: "all" }).filter((file) => suiteOf(file) !== "quick");
   assert.deepEqual(packagesOf(rest), ALL_PACKAGES);
 });
 
