@@ -5,8 +5,8 @@ import type { Review } from "../../src/landing/client/commands/mod.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command, exitOf, targetOf, ticketOrTask } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
-import { short } from "../output/landing.ts";
 import { printPatch } from "./diff.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 export const { run }: CommandModule = command(
   async ({ context, client, args, flags, options, print, describe }) => {
@@ -35,7 +35,7 @@ export const { run }: CommandModule = command(
 function describeReview({ ticket, candidate, branch, subject, files, verifyCmd }: Review): string {
   return [
     "",
-    `ticket ${ticket} for ${branch}: ${short(candidate)} ${subject ?? ""}`,
+    `ticket ${ticket} for ${branch}: ${shortOid(candidate)} ${subject ?? ""}`,
     ...files.map((path) => `  needs approval: ${path}`),
     ...verifyCmd === null ? [] : [`  also runs its own check: ${verifyCmd}`],
   ].map(escapeLine).join("\n");

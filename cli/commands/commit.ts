@@ -5,6 +5,7 @@ import { counted } from "../../src/platform/format.ts";
 import { currentDirectory } from "../../src/platform/fs/directory.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 export const { run }: CommandModule = command(async ({ client, context, args, options, print }) => {
   // Paths start at the current directory, unless --repo names a clone somewhere else.
@@ -18,9 +19,7 @@ export const { run }: CommandModule = command(async ({ client, context, args, op
   const document = await client.commit({ ...options, paths: args.map(fromHere) });
   const { amended, commit, files, subject } = document;
   const count = `${counted(files.length, "file")} changed`;
-  const made = `${amended ? "amended as" : "committed"} ${
-    commit.slice(0, 12)
-  }: ${subject} (${count})`;
+  const made = `${amended ? "amended as" : "committed"} ${shortOid(commit)}: ${subject} (${count})`;
   const { objects } = context.repository();
   print(document, () => [made, ...addedAndDeleted(document, objects)].join("\n"));
   return 0;

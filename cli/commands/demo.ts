@@ -10,8 +10,8 @@ import { writingTo } from "../../src/platform/fs/durable.ts";
 import { shell } from "../../src/platform/process/shell.ts";
 import type { Context } from "../context.ts";
 import type { Flags } from "../args/spec.ts";
-import { short } from "../output/landing.ts";
 import { agentq, type Finished, makeOrigin } from "./scratch-agents.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 type Files = Readonly<Record<string, string>>;
 
@@ -56,7 +56,7 @@ interface Story {
 
 function describe({ agent, number, landed, reason }: Outcome): string {
   return `  ${agent}'s task ${number} ${
-    landed ? `landed as ${short(landed)}` : `did not land: ${reason}`
+    landed ? `landed as ${shortOid(landed)}` : `did not land: ${reason}`
   }`;
 }
 

@@ -5,6 +5,7 @@ import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine, escapeTerminal } from "../output/escape.ts";
 import { writeOut } from "../output/write.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 export const { run }: CommandModule = command(async ({ client, context, flags, print }) => {
   const showsPatch = !context.json && flags.stat !== true;
@@ -19,7 +20,7 @@ export const { run }: CommandModule = command(async ({ client, context, flags, p
 
 function printCommits(commits: NonNullable<DiffDocument["commits"]>): void {
   const lines = commits.map(({ commit, subject }) =>
-    `${commit.slice(0, 12)} ${escapeLine(subject)}\n`
+    `${shortOid(commit)} ${escapeLine(subject)}\n`
   );
   if (lines.length > 0) writeOut(`${lines.join("")}\n`);
 }

@@ -10,6 +10,7 @@ import { type CommandModule, STOPPED } from "../args/spec.ts";
 import { command, exitOf, targetOf, ticketOrTask } from "../client-command.ts";
 import { describeDoctor, describeFlush } from "../output/landing.ts";
 import { withoutCredentials } from "../output/redact.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 /** A command that waits for one ticket and prints its result. */
 function waiting(
@@ -143,7 +144,7 @@ export const pause: CommandModule = command(async ({ client, options, print }) =
 
 export const resume: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.resume(options);
-  const from = document.acceptedTip === null ? "" : ` from ${document.acceptedTip.slice(0, 12)}`;
+  const from = document.acceptedTip === null ? "" : ` from ${shortOid(document.acceptedTip)}`;
   print(document, () => `landing on ${document.branch} has resumed${from}`);
   return 0;
 });

@@ -4,6 +4,7 @@ import type { SyncDocument } from "../../src/landing/client/commands/schemas.ts"
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 export const { run }: CommandModule = command(async ({ client, options, print }) => {
   const document = await client.sync(options);
@@ -24,9 +25,7 @@ function unlandedLines({ unlanded: all = [], setAside }: SyncDocument): string[]
   return [
     ...stack,
     "these commits have not landed, and are part of your next submit:",
-    ...unlanded.slice(0, LISTED).map(({ commit, subject }) =>
-      `  ${commit.slice(0, 12)} ${subject}`
-    ),
+    ...unlanded.slice(0, LISTED).map(({ commit, subject }) => `  ${shortOid(commit)} ${subject}`),
     ...unlanded.length > LISTED ? [`  and ${unlanded.length - LISTED} more`] : [],
     `To abandon one that you no longer want, run ${setAside}`,
   ].map((line) => escapeLine(line));
@@ -35,7 +34,7 @@ function unlandedLines({ unlanded: all = [], setAside }: SyncDocument): string[]
 function describe(document: SyncDocument): string {
   const { outcome, onTicket, head, conflicts, hint, saved } = document;
   const upstream = onTicket === undefined ? document.upstream : `ticket ${onTicket}`;
-  const at = head?.slice(0, 12);
+  const at = head ? shortOid(head) : undefined;
   switch (outcome) {
     case "up-to-date":
       return `already up to date with ${upstream}`;

@@ -3,9 +3,10 @@ import type { Client } from "../../src/landing/client/commands/mod.ts";
 import type { CommandModule } from "../args/spec.ts";
 import { command } from "../client-command.ts";
 import { escapeLine } from "../output/escape.ts";
-import { refusalDetails, short } from "../output/landing.ts";
+import { refusalDetails } from "../output/landing.ts";
 import { fold } from "../output/short.ts";
 import { warningLine } from "../output/states.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 const EXIT = { passed: 0, refused: 1, unchecked: 3 } as const;
 
@@ -30,7 +31,7 @@ function describe(document: Awaited<ReturnType<Client["try"]>>, room: number): s
     ? fold(notes, room - 1)
     : refusalDetails(refusal, notes, room - 2, "--progress prints more");
   return [
-    `${short(candidate)} on ${escapeLine(branch)}${tip ? ` (${short(tip)})` : ""} ${verdict}`,
+    `${shortOid(candidate)} on ${escapeLine(branch)}${tip ? ` (${shortOid(tip)})` : ""} ${verdict}`,
     ...details.map((line) => `  ${line}`),
     "Nothing was queued or pushed.",
   ].slice(0, room).join("\n");

@@ -1,4 +1,5 @@
 /** Lists conflicts: each file once, with its lines and who changed them. */
+import { shortOid } from "../../src/git/objects/oid.ts";
 import { shownPath } from "../../src/git/paths/path-quote.ts";
 import {
   type ConflictCause,
@@ -14,7 +15,7 @@ const MAX_FILES = 50;
 const MAX_LISTED = 5;
 
 const nameOf = ({ task, commit, title }: ConflictCause): string =>
-  `${task === null ? `commit ${commit.slice(0, 12)}` : `task ${task}`} ${quoteTitle(title)}`;
+  `${task === null ? `commit ${shortOid(commit)}` : `task ${task}`} ${quoteTitle(title)}`;
 
 /** Such as `README.md:3-7, changed by task 4 "Add search"`. A conflict without lines has its message. */
 export function describeConflict(

@@ -3,9 +3,9 @@ import { taskOrTicketName } from "../../src/landing/client/commands/presentation
 import { spell } from "../../src/advice/spell.ts";
 import type { StatusDocument, TaskSummary } from "../../src/landing/client/commands/schemas.ts";
 import { escapeLine } from "./escape.ts";
-import { short } from "./landing.ts";
 import { STAGE_WORDS, wordForTask } from "./states.ts";
 import { truncate } from "./table.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 const MAX_TITLE = 80;
 
@@ -71,7 +71,7 @@ export function describeSubmissions(
   submissions: readonly { ticket: number | null; candidate: string; state: string }[],
 ): string {
   const lines = submissions.map(({ ticket, candidate, state }) =>
-    `  ${ticket === null ? "no ticket yet" : `ticket ${ticket}`} ${short(candidate)} ${
+    `  ${ticket === null ? "no ticket yet" : `ticket ${ticket}`} ${shortOid(candidate)} ${
       explanations()[state] ?? state
     }`
   );

@@ -1,7 +1,7 @@
 /** The text of a task's document. */
 import type { TaskStatusDocument } from "../../src/landing/client/commands/presentation.ts";
 import { escapeLine } from "./escape.ts";
-import { short } from "./landing.ts";
+import { shortOid } from "../../src/git/objects/oid.ts";
 
 /** Such as `task 4 landed as 1f3c9a7be042: Add search`. */
 export function describeFate(task: TaskStatusDocument, state: string = task.state): string {
@@ -9,7 +9,7 @@ export function describeFate(task: TaskStatusDocument, state: string = task.stat
   const later = removed ? "removed" : state;
   const fate = landed === null
     ? state
-    : `landed as ${short(landed)}${later === "landed" ? "" : `, then ${later}`}`;
+    : `landed as ${shortOid(landed)}${later === "landed" ? "" : `, then ${later}`}`;
   return escapeLine(`task ${number} ${fate}: ${title || "-"}`);
 }
 
@@ -49,5 +49,5 @@ export const describeTaskStatus = (task: TaskStatusDocument): string[] => [
 export const describeTaskLine = (
   { number, state, landed, key, title }: TaskStatusDocument,
 ): string =>
-  [number, state, landed ? short(landed) : "-", escapeLine(key ?? "-"), escapeLine(title || "-")]
+  [number, state, landed ? shortOid(landed) : "-", escapeLine(key ?? "-"), escapeLine(title || "-")]
     .join("\t");

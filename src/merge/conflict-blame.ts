@@ -1,5 +1,5 @@
 /** Finds the commits that wrote their side of a conflict, by following its lines back through history. */
-import { parseCommit } from "../git/objects/commit.ts";
+import { treeOf } from "../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../git/types.ts";
 import { isRegular, type Version } from "./entry.ts";
 import { type Change, diffLines } from "./text/diff.ts";
@@ -30,9 +30,7 @@ export function blameConflict(
   parentsOf: (commit: Oid) => readonly Oid[],
 ): Oid[] {
   const trees = treePaths(objects);
-  const versionAt = memoized((commit) =>
-    trees.at(parseCommit(objects.read(commit).data, commit).tree, path)
-  );
+  const versionAt = memoized((commit) => trees.at(treeOf(objects, commit), path));
   const isUnchanged = (a: Oid, b: Oid): boolean => versionAt(a).oid === versionAt(b).oid;
   const textAt = (commit: Oid): Lines | null => textOf(objects, versionAt(commit));
   const editsTo = memoized((commit) =>

@@ -4,7 +4,7 @@ import { join } from "node:path";
 import * as z from "zod/mini";
 import { spell } from "../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../errors.ts";
-import { parseCommit } from "../objects/commit.ts";
+import { readCommit } from "../objects/commit.ts";
 import { withoutAdopted } from "./adopt.ts";
 import { type FileWriter, undoChanges, UNFINISHED } from "./in-progress-apply.ts";
 import { planMerge } from "./in-progress-plan.ts";
@@ -170,7 +170,7 @@ export function refuseCommittedHalf(repository: Repository): void {
   const journal = readJournal(gitDir);
   const head = journal && repository.head().oid;
   if (!journal || !head || !objects.has(journal.tree)) return;
-  const commit = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
+  const commit = (oid: Oid) => readCommit(objects, oid);
   const { tree, parents } = commit(head);
   if (parents.join() !== journal.ours || head === journal.advance?.commit) return;
   const leaves = (oid: Oid) => expandTree(objects, oid).leaves;

@@ -3,7 +3,7 @@ import { Buffer } from "node:buffer";
 import { AgentqError } from "../../errors.ts";
 import { identitySeconds } from "./identity.ts";
 import { asBuffer, isOid } from "./oid.ts";
-import type { Oid } from "../types.ts";
+import type { ObjectReader, Oid } from "../types.ts";
 import { formatOf } from "./object-format.ts";
 
 /** A header other than tree, parent, author and committer, such as `encoding`, `gpgsig` or `mergetag`. */
@@ -90,6 +90,16 @@ export function parseCommit(content: Uint8Array, oid?: Oid): Commit {
     throw corrupt(oid, "lacks its author or committer");
   }
   return { tree, parents, author, committer, headers, message: data.subarray(at + 1) };
+}
+
+/** Reads and parses a commit. @throws `object-missing`, `repository-corrupt` */
+export function readCommit(objects: Pick<ObjectReader, "read">, oid: Oid): Commit {
+  return parseCommit(objects.read(oid).data, oid);
+}
+
+/** The id of a commit's tree. @throws `object-missing`, `repository-corrupt` */
+export function treeOf(objects: Pick<ObjectReader, "read">, commit: Oid): Oid {
+  return readCommit(objects, commit).tree;
 }
 
 /** Serializes a commit. A string `message` is encoded as UTF-8. */

@@ -13,6 +13,11 @@ export function isOid(text: string): text is Oid {
   return WHOLE_OID.test(text);
 }
 
+/** An id as messages and suggested commands show it. Do not use it in a stored name. */
+export function shortOid(oid: Oid): string {
+  return oid.slice(0, 12);
+}
+
 /** The id that `git hash-object -t type` gives for this content. */
 export function hashObject(type: ObjectType, data: Uint8Array, format: ObjectFormat = SHA1): Oid {
   const header = `${type} ${data.length}\0`;

@@ -3,7 +3,7 @@
  * `~n`, `^{type}` and `@{upstream}`. Other syntax is rejected with an error.
  */
 import { AgentqError } from "../../errors.ts";
-import { parseCommit } from "../objects/commit.ts";
+import { treeOf } from "../objects/commit.ts";
 import { commitInfo } from "../history/history.ts";
 import { isOid } from "../objects/oid.ts";
 import { isPseudoRef, isRefName } from "./ref-name.ts";
@@ -110,7 +110,7 @@ function peelTo(repository: Repository, oid: Oid, type: ObjectType | "any", rev:
     if (found === type || type === "any" && found !== "tag") return oid;
     if (found === "tag") oid = taggedObject(repository.objects.read(oid).data, oid);
     else if (found === "commit" && type === "tree") {
-      return parseCommit(repository.objects.read(oid).data, oid).tree;
+      return treeOf(repository.objects, oid);
     } else throw unknown(rev, `is a ${found}, not a ${type}`);
   }
 }

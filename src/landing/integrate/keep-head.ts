@@ -1,5 +1,5 @@
 /** Decides whether a pull request lands with the head that was reviewed. Rewriting a head can dismiss its approval. */
-import { parseCommit } from "../../git/objects/commit.ts";
+import { readCommit } from "../../git/objects/commit.ts";
 import { parseIdentity } from "../../git/objects/identity.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import type { TicketEntry } from "../queue/chain/chain.ts";
@@ -20,7 +20,7 @@ export function keepsHead(
 ): boolean {
   const isFastForward = gated.commit === message.candidate;
   if (hosted === null || message.agentq?.pr === undefined || !isFastForward) return false;
-  const read = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
+  const read = (oid: Oid) => readCommit(objects, oid);
   if (gated.tree === read(tip).tree) return false;
   for (let commit = read(gated.commit);; commit = read(commit.parents[0]!)) {
     if (commit.parents.length !== 1) return false;

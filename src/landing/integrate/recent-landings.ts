@@ -2,7 +2,7 @@
 import { isAgentqError } from "../../errors.ts";
 import { commitInfo, type CommitReader, mergeBases } from "../../git/history/history.ts";
 import { createBoundedCache } from "../../git/objects/bounded-cache.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
+import { treeOf } from "../../git/objects/commit.ts";
 import type { Oid } from "../../git/types.ts";
 import { sameVersion } from "../../merge/entry.ts";
 import { RECENT_LANDINGS, type RecordedLanding } from "../../merge/gate/undone.ts";
@@ -45,9 +45,9 @@ export function touchesRecentWork(
   candidate: Oid,
 ): boolean {
   const trees = treePaths(objects);
-  const treeOf = (commit: Oid): Oid => parseCommit(objects.read(commit).data, commit).tree;
   try {
-    const [own, bases] = [treeOf(candidate), mergeBases(history, tip, candidate).map(treeOf)];
+    const own = treeOf(objects, candidate);
+    const bases = mergeBases(history, tip, candidate).map((base) => treeOf(objects, base));
     const isTouched = (path: string): boolean =>
       bases.some((base) => !sameVersion(trees.at(base, path), trees.at(own, path)));
     const recent = new Set([tip]);
@@ -56,7 +56,8 @@ export function touchesRecentWork(
       if (parents.length === 0) continue;
       let paths = changedPaths.get(commit);
       if (paths === undefined) {
-        paths = trees.differences(treeOf(parents[0]!), treeOf(commit)).map(({ path }) => path);
+        const [before, after] = [treeOf(objects, parents[0]!), treeOf(objects, commit)];
+        paths = trees.differences(before, after).map(({ path }) => path);
         changedPaths.set(commit, paths, paths.length + 1);
       }
       if (paths.some(isTouched)) return true;

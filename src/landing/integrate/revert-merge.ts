@@ -6,7 +6,7 @@ import { Buffer } from "node:buffer";
 import { isLfsPointer } from "../../git/objects/lfs-pointer.ts";
 import { advice } from "../../advice/text.ts";
 import { command } from "../../advice/command.ts";
-import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
+import { commitMessage, readCommit } from "../../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { AGENTQ_REVERT } from "../../merge/gate/reverts.ts";
 import { type Change, diffLines } from "../../merge/text/diff.ts";
@@ -23,7 +23,7 @@ export const REVERT_ADVICE = advice`Revert those tickets first, or run ${
 
 /** Whether `revert` made the commit. Its message names its only parent. */
 export function isRevertCommit(objects: ObjectReader, oid: Oid): boolean {
-  const commit = parseCommit(objects.read(oid).data, oid);
+  const commit = readCommit(objects, oid);
   const landed = AGENTQ_REVERT.exec(commitMessage(commit))?.[1];
   return landed !== undefined && commit.parents.length === 1 &&
     commit.parents[0]!.startsWith(landed);

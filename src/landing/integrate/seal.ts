@@ -8,7 +8,7 @@
 import { Buffer } from "node:buffer";
 import process from "node:process";
 import { isAgentqError } from "../../errors.ts";
-import { commitMessage, parseCommit, serializeCommit } from "../../git/objects/commit.ts";
+import { commitMessage, readCommit, serializeCommit } from "../../git/objects/commit.ts";
 import { hashObject } from "../../git/objects/oid.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
@@ -61,7 +61,7 @@ export function createSealer(
     const format = formatOf(tip);
     const commits = [];
     for (let oid = merge.commit; oid !== tip; oid = commits.at(-1)!.parents[0]!) {
-      commits.push(parseCommit(merge.objects.read(oid).data, oid));
+      commits.push(readCommit(merge.objects, oid));
     }
     for (const commit of commits.reverse()) {
       const isReworded = startsCi && commit === commits.at(-1);

@@ -7,6 +7,7 @@ import type { Jobs } from "./jobs.ts";
 import type { OpenResult } from "./open-tasks.ts";
 import type { Bypassed, StatusDocument } from "./schemas.ts";
 import { describeProcess } from "../queue/chain/process-name.ts";
+import { shortOid } from "../../git/objects/oid.ts";
 
 const MAX_TASKS = 50;
 const MAX_LABEL = 200;
@@ -89,7 +90,7 @@ function taskRow(finished: OpenResult, now: number): Markup {
 
 function bypassedSection({ count, commits }: Bypassed): Markup {
   const rows = commits.map(({ commit, author, subject }) =>
-    markup`<p><code>${commit.slice(0, 12)}</code> ${subject} <span class="dim">${author}</span></p>`
+    markup`<p><code>${shortOid(commit)}</code> ${subject} <span class="dim">${author}</span></p>`
   );
   const more = count > rows.length &&
     markup`<p class="dim">${count - rows.length} older ones are not shown.</p>`;

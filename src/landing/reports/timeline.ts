@@ -18,6 +18,7 @@ import { hostOfMachine } from "../checks/runs/machine-name.ts";
 import type { Withdrawal } from "./withdrawals.ts";
 import { describeProcess } from "../queue/chain/process-name.ts";
 import { stripColour } from "../../platform/colour.ts";
+import { shortOid } from "../../git/objects/oid.ts";
 
 const SECTION_TICKETS = 25;
 const OPEN_SECTIONS = 2;
@@ -297,7 +298,7 @@ function ticketRow(row: Row, section: readonly Row[], axis: Axis | null): Markup
   const { ticket, state, submittedAt, startedAt, endedAt, run, details } = row;
   const who = row.author ?? describeProcess(row.submitter);
   const [subject, author, reason] = [
-    row.subject ?? row.candidate.slice(0, 12),
+    row.subject ?? shortOid(row.candidate),
     // The worktrees of one clone have the same author, and the column shows only the start.
     row.worktree ? `${row.worktree} (${who})` : who,
     row.word === "refused" ? `refused: ${row.reason}` : row.word ?? row.reason,
@@ -305,7 +306,7 @@ function ticketRow(row: Row, section: readonly Row[], axis: Axis | null): Markup
   const [wait, duration] = [between(submittedAt, endedAt), between(startedAt, endOfChecks(row))];
   const facts = [
     subject,
-    `Commit ${row.candidate.slice(0, 12)} by ${author}`,
+    `Commit ${shortOid(row.candidate)} by ${author}`,
     submittedAt !== null && `Submitted ${formatTime(submittedAt)}`,
     duration !== null &&
     `${state === "running" ? "Checking for" : "Took"} ${formatDuration(duration)}`,

@@ -2,6 +2,7 @@
  * The part of rule 5 that looks at single files: one goes back to exactly what it was before several landings, as when
  * a tool writes its outdated copy. Taking back one landing's change of a file is ordinary work.
  */
+import { shortOid } from "../../git/objects/oid.ts";
 import { shellPath } from "../../git/paths/path-quote.ts";
 import type { Oid } from "../../git/types.ts";
 import { isRegular } from "../entry.ts";
@@ -54,7 +55,7 @@ export function findOldCopy(
   if (isMoved(context, graph.tree(moves[0]!.landed), tree, { path, region: null, lines })) {
     return [];
   }
-  const [from, to] = [moves[oldest]!.tip, moves[0]!.landed].map((oid) => oid.slice(0, 12));
+  const [from, to] = [moves[oldest]!.tip, moves[0]!.landed].map(shortOid);
   return [{
     rule: 5,
     id: findingId([path, proposed.oid], []),

@@ -2,7 +2,7 @@
  * Tells work that lands again after its revert from an old tree that brings it back by accident. Both undo the revert,
  * but only the first has a commit for that.
  */
-import { commitMessage, parseCommit } from "../../git/objects/commit.ts";
+import { commitMessage, readCommit } from "../../git/objects/commit.ts";
 import type { Oid } from "../../git/types.ts";
 import type { Difference } from "../tree-paths.ts";
 import type { Files } from "./files.ts";
@@ -13,7 +13,7 @@ import { keysOf } from "./lines.ts";
 const MAX_COMMITS = 20;
 
 export const messageOf = ({ db }: GateContext, commit: Oid): string =>
-  commitMessage(parseCommit(db.read(commit).data, commit));
+  commitMessage(readCommit(db, commit));
 
 export interface Revert {
   readonly message: string;

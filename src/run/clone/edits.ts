@@ -4,7 +4,7 @@ import { join } from "node:path";
 import { attempt } from "../../errors.ts";
 import { readText } from "../../git/files.ts";
 import { mergeBases } from "../../git/history/history.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
+import { treeOf } from "../../git/objects/commit.ts";
 import { pathFromBytes } from "../../git/paths/quote.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
@@ -79,7 +79,7 @@ function newFilesIn(
     const trees = treePaths(objects);
     // The agent may have fetched the files of other jobs.
     const fetched = refs.list("refs/remotes/origin/")
-      .map(({ oid }) => parseCommit(objects.read(oid).data, oid).tree);
+      .map(({ oid }) => treeOf(objects, oid));
     const isIn = (tree: Oid, path: string): boolean => trees.at(tree, path).mode !== 0;
     const committed = listedPaths(objects, before.tree, after.tree)
       .filter((path) => !fetched.some((tree) => isIn(tree, path)));

@@ -2,7 +2,7 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { AgentqError, orElse } from "../../errors.ts";
-import { parseCommit } from "../../git/objects/commit.ts";
+import { treeOf } from "../../git/objects/commit.ts";
 import type { Repository } from "../../git/repository/repository.ts";
 import type { ObjectReader, Oid } from "../../git/types.ts";
 import { type Context, followingSettings } from "../../landing/client/call/context.ts";
@@ -14,7 +14,7 @@ import { urlOfRemote } from "../base/stores.ts";
 
 const hasSettingsAt = (objects: ObjectReader, tip: Oid | null): boolean =>
   tip !== null &&
-  branchConfigEntry(objects, parseCommit(objects.read(tip).data, tip).tree) !== null;
+  branchConfigEntry(objects, treeOf(objects, tip)) !== null;
 
 async function tipOf(context: Context, branch: string): Promise<Oid | null> {
   const origin = await context.origin();

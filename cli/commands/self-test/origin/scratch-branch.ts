@@ -2,7 +2,7 @@
 import { join } from "node:path";
 import { AgentqError, isAgentqError } from "../../../../src/errors.ts";
 import { type GitConfig, openConfig } from "../../../../src/git/config/config.ts";
-import { parseCommit } from "../../../../src/git/objects/commit.ts";
+import { treeOf } from "../../../../src/git/objects/commit.ts";
 import { parseTree } from "../../../../src/git/objects/tree.ts";
 import { initRepository } from "../../../../src/git/repository/init.ts";
 import { openRepository } from "../../../../src/git/repository/repository.ts";
@@ -95,7 +95,7 @@ export async function planScratchBranch(
     push: (updates) => connected((origin) => origin.push(updates, objects)),
     async filesOf(commit) {
       await connected((origin) => origin.fetch([commit], objects));
-      const { tree } = parseCommit(objects.read(commit).data, commit);
+      const tree = treeOf(objects, commit);
       return parseTree(objects.read(tree).data, tree).map(({ path }) => path);
     },
   };

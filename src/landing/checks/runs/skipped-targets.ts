@@ -3,7 +3,7 @@
  * makes it up to date for good, and the check then passes without running anything. Only make's own message counts.
  */
 import { join, posix } from "node:path";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import { isTreeMode } from "../../../git/objects/tree.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
@@ -24,7 +24,7 @@ export function namesBesideMakefiles(objects: ObjectReader, base: Oid | null, tr
   if (base === null) return [];
   const { entries } = treePaths(objects);
   const found: Target[] = [];
-  const pairs = [{ folder: "", old: parseCommit(objects.read(base).data, base).tree, now: tree }];
+  const pairs = [{ folder: "", old: treeOf(objects, base), now: tree }];
   for (const { folder, old, now } of pairs) {
     const hasMakefile = MAKEFILES.some((name) => entries(now).has(name));
     for (const [name, { mode, oid }] of entries(now)) {

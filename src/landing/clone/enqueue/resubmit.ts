@@ -12,6 +12,7 @@ import {
   type TicketFlags,
 } from "../outbox/request.ts";
 import { nodeUtil } from "../../../platform/builtins.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 
 type Asked =
   & Pick<SubmitRequest, "verifyCmd" | "title" | "body" | "drops" | "accepts" | "includes">
@@ -73,7 +74,7 @@ export function warnOfLostCheck(
   for (const { candidate, verifyCmd } of records) {
     if (verifyCmd === null) continue;
     onWarning?.(
-      `${candidate.slice(0, 12)} was saved with --verify-cmd ${JSON.stringify(verifyCmd)} ` +
+      `${shortOid(candidate)} was saved with --verify-cmd ${JSON.stringify(verifyCmd)} ` +
         "and submitted again without it, so that check is dropped",
     );
   }

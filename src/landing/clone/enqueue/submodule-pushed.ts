@@ -4,6 +4,7 @@ import fs from "node:fs";
 import { dirname, join, resolve } from "node:path";
 import { AgentqError } from "../../../errors.ts";
 import { isReachable } from "../../../git/history/ancestry.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 import { quotePath } from "../../../git/paths/path-quote.ts";
 import { unsafePath } from "../../../git/paths/path-safety.ts";
 import { openRepository, type Repository } from "../../../git/repository/repository.ts";
@@ -23,7 +24,7 @@ export function assertSubmodulePushed(clone: Repository, { path, mode, oid }: Tr
   if (answers.includes(true) || !answers.includes(false)) return;
   throw new AgentqError(
     "submodule-unpushed",
-    `commit ${oid.slice(0, 12)} of the submodule ${quotePath(path)} is on none of its remotes`,
+    `commit ${shortOid(oid)} of the submodule ${quotePath(path)} is on none of its remotes`,
     { details: { path: name, oid } },
   );
 }

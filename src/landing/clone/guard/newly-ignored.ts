@@ -1,7 +1,7 @@
 /** Finds the files that only a clone which is behind the branch would add. Paths are byte strings. */
 import { orElse } from "../../../errors.ts";
 import { mergeBases } from "../../../git/history/history.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import { ignoreLookup, type IgnoreRules } from "../../../git/paths/ignore.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { parentOf } from "../../../git/worktree/work-tree.ts";
@@ -29,7 +29,7 @@ export function newlyIgnored(
 }
 
 function ignoresAt(objects: ObjectReader, commit: Oid): (path: string) => boolean {
-  const { tree } = parseCommit(objects.read(commit).data, commit);
+  const tree = treeOf(objects, commit);
   return fileTest(ignoreLookup({ files: treeFiles(objects, tree, ".gitignore") }));
 }
 

@@ -11,6 +11,7 @@ import { constants, existsSync, fsyncSync, renameSync, writeFileSync } from "nod
 import { dirname } from "node:path";
 import { attempt } from "../../../errors.ts";
 import { withFile } from "../../../git/files.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 import { withPackedRefs } from "../../../git/refs/packed-refs.ts";
 import { checkRefName } from "../../../git/refs/ref-name.ts";
 import { refStorageAt } from "../../../git/refs/ref-storage.ts";
@@ -31,7 +32,7 @@ export function protectCommit(record: SubmissionRecord, caller: Caller): void {
     if (clone && holdsCommit(clone, candidate)) makeRef(clone, record);
   } catch (error) {
     caller.onWarning?.(
-      `${candidate.slice(0, 12)} isn't protected from git gc; keep a branch on it until it is ` +
+      `${shortOid(candidate)} isn't protected from git gc; keep a branch on it until it is ` +
         `delivered: ${(error as Error).message}`,
     );
   }

@@ -7,6 +7,7 @@ import { AgentqError } from "../../../errors.ts";
 import { mayBeSame, mayShareOrder, type SubmitPlace } from "./matching.ts";
 import { isBeingSent, type Outbox, type SubmissionRecord } from "./submissions.ts";
 import { waitForHolder } from "./wait-for-holder.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 
 export interface Order {
   /**
@@ -35,7 +36,7 @@ export function inOrder(
     if (!ahead) return null;
     return new AgentqError(
       "submission-busy",
-      `${ahead.candidate.slice(0, 12)} comes first, and another process is still delivering it`,
+      `${shortOid(ahead.candidate)} comes first, and another process is still delivering it`,
       { hint: "Try again when that process has finished, or stop it." },
     );
   }

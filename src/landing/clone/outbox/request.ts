@@ -1,5 +1,6 @@
 /** A request to land a commit: what the outbox records and a ticket carries. */
 import { DEFAULTS, type Flags } from "../../../advice/command.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { ReflogEntry } from "../../../git/refs/reflog.ts";
 import type { After, Approval, Ticket } from "../../queue/chain/message-schemas.ts";
@@ -154,7 +155,7 @@ export function historyOf(
 export function submitFlags(request: SubmitRequest, head: Oid | null): Flags {
   const { candidate, pr } = request;
   return {
-    candidate: pr === undefined && candidate !== head && candidate.slice(0, 12),
+    candidate: pr === undefined && candidate !== head && shortOid(candidate),
     ...termFlags(request),
   };
 }
@@ -167,7 +168,7 @@ export function termFlags(request: Omit<SubmitRequest, "candidate">): Flags {
     title: title || null,
     ...flagsOf(request),
     createBranch,
-    include: request.includes?.map((oid) => oid.slice(0, 12)),
+    include: request.includes?.map(shortOid),
     drop: request.drops,
     accept: request.accepts,
   };

@@ -3,6 +3,7 @@
  * is told what the wait is for.
  */
 import { AgentqError } from "../../../errors.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 import type { Oid } from "../../../git/types.ts";
 import type { Clock } from "../../../platform/clock.ts";
 import { PATIENCE_MS } from "../../queue/chain/push-retry.ts";
@@ -75,7 +76,7 @@ export function waitForHolder(
         say(
           "busy",
           `another process is submitting ${
-            record.candidate.slice(0, 12)
+            shortOid(record.candidate)
           } from this clone; waiting for its ticket`,
         );
       }

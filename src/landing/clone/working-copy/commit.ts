@@ -15,7 +15,8 @@ import type { IndexEntry } from "../../../git/index/index-format.ts";
 import { expandTree } from "../../../git/index/tree-leaves.ts";
 import { changedLeaves, writeTree } from "../../../git/index/write-tree.ts";
 import { clearMergeState, readMergeMessage } from "../../../git/merge-state/merge-state.ts";
-import { commitMessage, parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { commitMessage, readCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 import { isRefName } from "../../../git/refs/ref-name.ts";
 import { updateRef } from "../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
@@ -92,7 +93,7 @@ export async function commit(
   const lock = lockIndex(join(gitDir, "index"), repository);
   try {
     const { oid: head, branch } = repository.head();
-    const last = head === null ? null : parseCommit(objects.read(head).data, head);
+    const last = head === null ? null : readCommit(objects, head);
     if (amend && (head === null || repository.shallow.has(head))) {
       throw new AgentqError("usage", "There is no commit of your own to amend.", {
         hint: `Run ${spell("commit")} without --amend.`,
@@ -243,7 +244,7 @@ export function isOnBranch(
 /** Landing an amended commit merges it with the original, so whatever the amend removed would stay. @throws `usage` */
 function refuseLanded(repository: Repository, head: Oid, options: CommitOptions): void {
   if (!isOnBranch(repository, head, options)) return;
-  throw new AgentqError("usage", `Cannot amend ${head.slice(0, 12)}: it has already landed.`, {
+  throw new AgentqError("usage", `Cannot amend ${shortOid(head)}: it has already landed.`, {
     hint: `Make a new commit instead: ${spell("commit", { message: "MSG" })}`,
   });
 }

@@ -7,7 +7,7 @@ import { readIndex } from "../../../git/index/index-file.ts";
 import type { IndexEntry } from "../../../git/index/index-format.ts";
 import { serializeIndex } from "../../../git/index/index-write.ts";
 import { readMergeHeads } from "../../../git/merge-state/merge-state.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { readCommit } from "../../../git/objects/commit.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { configuredHooks } from "../../../git/transport/file/configured-hooks.ts";
 import { hasHookFile } from "../../../git/transport/file/hook-files.ts";
@@ -164,8 +164,7 @@ export function commitHooks(
   { signal, onOutput, amend }: HookOptions & { readonly amend?: boolean | undefined },
 ): CommitHooks {
   const { gitDir, config, objects } = repository;
-  const authorOf = (commit: string): string =>
-    parseCommit(objects.read(commit).data, commit).author;
+  const authorOf = (commit: string): string => readCommit(objects, commit).author;
   const run = (name: string, args: readonly string[], env: Variables): Promise<void> =>
     runHook(repository, name, args, {
       signal,

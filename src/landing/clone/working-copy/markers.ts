@@ -6,7 +6,7 @@ import type { IndexEntry } from "../../../git/index/index-format.ts";
 import { expandTree, type TreeLeaf } from "../../../git/index/tree-leaves.ts";
 import { changedLeaves } from "../../../git/index/write-tree.ts";
 import { isRegenerating } from "../../../git/merge-state/merge-state.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import { asBuffer } from "../../../git/objects/oid.ts";
 import { isFileMode } from "../../../git/objects/tree.ts";
 import { listPaths } from "../../../git/paths/path-quote.ts";
@@ -55,7 +55,7 @@ export function refuseConflictMarkers(
 ): void {
   const { objects } = repository;
   const changesSince = (parent: Oid) => {
-    const { tree } = parseCommit(objects.read(parent).data, parent);
+    const tree = treeOf(objects, parent);
     const changes = changedLeaves(expandTree(objects, tree).leaves, leaves);
     return new Map(changes.map(({ path, before }) => [path, before]));
   };

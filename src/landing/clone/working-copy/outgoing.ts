@@ -2,7 +2,7 @@
 import { spell } from "../../../advice/spell.ts";
 import { commitInfo } from "../../../git/history/history.ts";
 import { expandTree } from "../../../git/index/tree-leaves.ts";
-import { commitMessage, parseCommit } from "../../../git/objects/commit.ts";
+import { commitMessage, readCommit } from "../../../git/objects/commit.ts";
 import { withLazyFetch } from "../../../git/objects/lazy-fetch.ts";
 import { pacer } from "../../../git/repository/pacer.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
@@ -70,7 +70,7 @@ export async function diffOutgoing(
   }
   const commits = unlanded.map((commit) => ({
     commit,
-    subject: commitMessage(parseCommit(objects.read(commit).data, commit)).split(/\r?\n/, 1)[0]!,
+    subject: commitMessage(readCommit(objects, commit)).split(/\r?\n/, 1)[0]!,
   }));
   options.onCommits?.(commits);
   const leavesOf = (tree: Oid) => withLazyFetch(() => expandTree(scratch, tree).leaves, fetch);

@@ -1,5 +1,5 @@
 /** Predicts the conflicts of a landing without touching the working copy. */
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import { attributeLookup } from "../../../git/paths/attributes.ts";
 import { pacer } from "../../../git/repository/pacer.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
@@ -35,7 +35,7 @@ export async function previewConflicts(
   await objects.ensure([tip], signal);
   const conflictsIn = (history: typeof objects): Promise<string[]> =>
     objects.withLazyFetch(async () => {
-      const { tree } = parseCommit(objects.read(tip).data, tip);
+      const tree = treeOf(objects, tip);
       const attributes = attributeLookup({ files: treeFiles(objects, tree) }).of;
       const steps = mergeSteps(overlay(history), tip, candidate, {
         attributes,

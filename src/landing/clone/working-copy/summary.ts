@@ -1,5 +1,5 @@
 /** The lines of output that name a commit's new and deleted files. */
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import { isTreeMode } from "../../../git/objects/tree.ts";
 import { shownPath } from "../../../git/paths/path-quote.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
@@ -18,7 +18,7 @@ export function addedAndDeleted(
 ): string[] {
   const trees = treePaths(objects);
   const previous = amended ?? parents[0];
-  const before = previous && parseCommit(objects.read(previous).data, previous).tree;
+  const before = previous && treeOf(objects, previous);
   const isNew = (folder: string): boolean =>
     !before || !isTreeMode(trees.at(before, byteString(folder)).mode);
   const newFolderOf = (path: string): string | undefined =>
@@ -43,7 +43,7 @@ export function addedInMerge(
   objects: ObjectReader,
 ): string[] {
   const trees = treePaths(objects);
-  const sides = merged.map((oid) => parseCommit(objects.read(oid).data, oid).tree);
+  const sides = merged.map((oid) => treeOf(objects, oid));
   const files = made.files.filter(({ status, path }) =>
     status === "added" && sides.every((tree) => !trees.at(tree, byteString(path)).mode)
   );

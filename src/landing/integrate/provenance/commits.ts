@@ -1,7 +1,7 @@
 /** Reads what a rebase keeps of a commit, and compares the changes of commits. */
 import { commitInfo, type CommitReader } from "../../../git/history/history.ts";
 import { createBoundedCache } from "../../../git/objects/bounded-cache.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { readCommit } from "../../../git/objects/commit.ts";
 import { identitySeconds, parseIdentity } from "../../../git/objects/identity.ts";
 import { attributeLookup } from "../../../git/paths/attributes.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -34,7 +34,7 @@ const summaries = createBoundedCache(2 * 2 ** 20).part<Summary, Oid>();
 export function summaryOf(objects: CommitReader, oid: Oid): Summary {
   const known = summaries.get(oid);
   if (known) return known;
-  const commit = parseCommit(objects.read(oid).data, oid);
+  const commit = readCommit(objects, oid);
   const { author, message } = authored(commit);
   const summary = {
     oid,
@@ -49,6 +49,9 @@ export function summaryOf(objects: CommitReader, oid: Oid): Summary {
   summaries.set(oid, summary, message.length + 256);
   return summary;
 }
+
+/** A commit's tree from its summary. It does not read a commit whose summary is in the cache. */
+export const cachedTreeOf = (objects: CommitReader, oid: Oid): Oid => summaryOf(objects, oid).tree;
 
 export const parentsOf = (objects: CommitReader, oid: Oid): readonly Oid[] =>
   commitInfo(objects, oid).parents;

@@ -5,7 +5,7 @@
  *   agentq-sources TREE COMMIT…        it has the changes of these commits, oldest first
  *   agentq-conflict BASE OURS THEIRS   it resolves the conflict between these trees, which only its clone has
  */
-import { type ExtraHeader, parseCommit } from "../../../git/objects/commit.ts";
+import { type ExtraHeader, readCommit } from "../../../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../../../git/types.ts";
 import { isOid } from "../../../git/objects/oid.ts";
 
@@ -29,7 +29,7 @@ export function headersFor(tree: Oid, { sources, conflict }: Recorded): ExtraHea
 
 /** A malformed header is ignored. The objects that a header names may be missing. */
 export function recordedIn(objects: ObjectReader, commit: Oid): Recorded {
-  const { tree, headers } = parseCommit(objects.read(commit).data, commit);
+  const { tree, headers } = readCommit(objects, commit);
   function idsIn(header: string): Oid[] {
     const words = headers.find(({ name }) => name === header)?.value.split(" ") ?? [];
     return words.every((word) => isOid(word)) ? words : [];

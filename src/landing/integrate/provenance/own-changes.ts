@@ -10,7 +10,7 @@ import { changesOnlyConflicts } from "../../../merge/resolved-text.ts";
 import { mergeTexts } from "../../../merge/text/merge3.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import type { ConflictResolver, MergeOptions } from "../../../merge/types.ts";
-import { changedPaths, parentsOf, summaryOf, treeBefore } from "./commits.ts";
+import { cachedTreeOf, changedPaths, parentsOf, summaryOf, treeBefore } from "./commits.ts";
 import type { Amend } from "./originals.ts";
 import type { Classified } from "./survey.ts";
 import { withPathsOf } from "./tree-edit.ts";
@@ -54,18 +54,23 @@ export function withOnlyAmends(
   amends: readonly Amend[],
   options: MergeOptions,
 ): Oid {
-  const treeOf = (oid: Oid): Oid => summaryOf(objects, oid).tree;
   const { tree, stages } = amends.reduce(
     (result, amend) =>
       followedBy(
         result,
-        mergeTrees(objects, treeOf(amend.old), result.tree, treeOf(amend.new), options),
+        mergeTrees(
+          objects,
+          cachedTreeOf(objects, amend.old),
+          result.tree,
+          cachedTreeOf(objects, amend.new),
+          options,
+        ),
       ),
     unchanged(treeBefore(objects, commit)),
   );
   const paths = new Set(changedPaths(objects, original));
   for (const { path } of stages) paths.delete(path);
-  return withPathsOf(objects, treeOf(commit), tree, paths);
+  return withPathsOf(objects, cachedTreeOf(objects, commit), tree, paths);
 }
 
 /**
@@ -102,8 +107,7 @@ export function ownChanges(
   options: MergeOptions,
 ): [Oid, Oid][] {
   const { oid, original, amends = [], isCombined, parts } = commit;
-  const treeOf = (commit: Oid): Oid => summaryOf(objects, commit).tree;
-  const [before, after] = [treeBefore(objects, oid), treeOf(oid)];
+  const [before, after] = [treeBefore(objects, oid), cachedTreeOf(objects, oid)];
   if (parts !== undefined) return withoutParts(objects, oid, parts, options);
   if (original === undefined) return [[before, after]];
   if (commit.isOnOriginal) {
@@ -116,7 +120,10 @@ export function ownChanges(
     : inResolvedOrder(objects, original, oid, again.tree, options);
   // Resolving the conflict of a landed commit is not new work, but an amend of the same file is.
   if (stages.length > 0 && amends.length > 0 && !isCombined) {
-    return amends.map((amend) => [treeOf(amend.old), treeOf(amend.new)]);
+    return amends.map((amend) => [
+      cachedTreeOf(objects, amend.old),
+      cachedTreeOf(objects, amend.new),
+    ]);
   }
   const conflicted = new Set(stages.map(({ path }) => path));
   if (isCombined || conflicted.size === 0) {

@@ -1,6 +1,6 @@
 /** Recognizes a refused commit that was made again without a trace in the reflog. */
 import { mergeBases } from "../../../git/history/history.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import { isFileMode } from "../../../git/objects/tree.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -25,7 +25,6 @@ export async function repeatsChanges(
   const { openFiles } = await import("../../../merge/gate/files.ts");
   const { overlay } = await import("../../../merge/overlay.ts");
   const { trees } = openFiles(overlay(objects));
-  const treeOf = (oid: Oid) => parseCommit(objects.read(oid).data, oid).tree;
   const linesOf = (tree: Oid, path: string): Set<string> => {
     const { mode, oid } = trees.at(tree, path);
     if (mode === 0) return new Set();
@@ -36,7 +35,7 @@ export async function repeatsChanges(
   };
   const changeOf = (commit: Oid) => {
     const [base = commit] = mergeBases(objects, upstream, commit);
-    const [before, after] = [treeOf(base), treeOf(commit)];
+    const [before, after] = [treeOf(objects, base), treeOf(objects, commit)];
     return { before, after, paths: listedPaths(objects, before, after) };
   };
   const [old, now] = [changeOf(earlier), changeOf(candidate)];

@@ -16,7 +16,7 @@ import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { type Overlay, overlay } from "../../../merge/overlay.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import type { MergeOptions } from "../../../merge/types.ts";
-import { changedPaths, mergeOptionsAt, parentsOf, summaryOf } from "./commits.ts";
+import { cachedTreeOf, changedPaths, mergeOptionsAt, parentsOf } from "./commits.ts";
 import { withRewrites } from "./landed.ts";
 import { beforeEdits, followedBy, ownChanges, unchanged } from "./own-changes.ts";
 import type { Classified, Provenance } from "./survey.ts";
@@ -61,7 +61,6 @@ export function replay(
     {},
 ): Replay {
   const objects = overlay(withRewrites(reader, rewrites));
-  const treeOf = (commit: Oid): Oid => summaryOf(objects, commit).tree;
   const isLeftOut = (commit: Classified): boolean =>
     hasNothingNew(commit) || withoutWaiting === true && commit.kind === "waiting";
   const sides = (branch: Oid, own: Oid): [Oid, Oid] => isInClone ? [own, branch] : [branch, own];
@@ -78,7 +77,7 @@ export function replay(
       for (const path of changedPaths(objects, commit.oid)) ownPaths.add(path);
       continue;
     }
-    const after = corrected(commit)?.tree ?? treeOf(commit.oid);
+    const after = corrected(commit)?.tree ?? cachedTreeOf(objects, commit.oid);
     const before = beforeEdits(objects, commit.oid, after, ownPaths, merge);
     if (before === null) resolutions.add(commit);
     else mergeEdits.set(commit, [before, after]);
@@ -145,7 +144,7 @@ export function replay(
     for (const commit of range) {
       const right = corrected(commit);
       if (right === null) continue;
-      const from = treeOf(commit.oid);
+      const from = cachedTreeOf(objects, commit.oid);
       const repaired = mergeTrees(objects, from, ...sides(result.tree, right.tree), merge);
       result = followedBy(followedBy(result, right), repaired);
     }
@@ -161,7 +160,7 @@ export function replay(
     for (const { oid } of [...foreign, ...commits.filter(({ kind }) => kind === "wrong-merge")]) {
       for (const path of changedPaths(objects, oid)) {
         // A rename may have taken the foreign change to any other path.
-        if (exists(treeOf(oid), path) && !exists(plain.tree, path)) return result;
+        if (exists(cachedTreeOf(objects, oid), path) && !exists(plain.tree, path)) return result;
         paths.delete(path);
       }
     }
@@ -215,7 +214,7 @@ export function replay(
   }
 
   const steps: Step[] = [];
-  let state = unchanged(treeOf(onto));
+  let state = unchanged(cachedTreeOf(objects, onto));
   for (let index = 0; index < commits.length; index++) {
     if (isLeftOut(commits[index]!)) continue;
     const { result, last } = applyFrom(index, state.tree);

@@ -5,7 +5,14 @@ import { revertRecordsIn } from "../../../merge/gate/reverts.ts";
 import { mergeTrees } from "../../../merge/merge-trees.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { forRevert } from "../revert-merge.ts";
-import { fingerprint, mergeOptionsAt, parentsOf, summaryOf, treeBefore } from "./commits.ts";
+import {
+  cachedTreeOf,
+  fingerprint,
+  mergeOptionsAt,
+  parentsOf,
+  summaryOf,
+  treeBefore,
+} from "./commits.ts";
 
 export interface Revert {
   /** The commit of the branch whose message names the landing. */
@@ -44,11 +51,11 @@ export function undoesOnly(
   before: Oid,
   landed: Oid,
 ): boolean {
-  const treeOf = (oid: Oid): Oid => summaryOf(objects, oid).tree;
   const options = forRevert(mergeOptionsAt(objects, commit));
   const onto = treeBefore(objects, commit);
-  return mergeTrees(overlay(objects), treeOf(landed), onto, treeOf(before), options).tree ===
-    treeOf(commit);
+  const [from, to] = [cachedTreeOf(objects, landed), cachedTreeOf(objects, before)];
+  const { tree } = mergeTrees(overlay(objects), from, onto, to, options);
+  return tree === cachedTreeOf(objects, commit);
 }
 
 /** Whether `commit` already has the whole change from the tree `before` to the commit `after`. */

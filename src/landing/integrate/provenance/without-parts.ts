@@ -9,7 +9,7 @@ import { diffLines } from "../../../merge/text/diff.ts";
 import { classifyLines, splitLines } from "../../../merge/text/lines.ts";
 import { mergeTexts } from "../../../merge/text/merge3.ts";
 import type { ConflictResolver, MergeOptions } from "../../../merge/types.ts";
-import { changedPaths, summaryOf, treeBefore } from "./commits.ts";
+import { cachedTreeOf, changedPaths, summaryOf, treeBefore } from "./commits.ts";
 import type { Classified } from "./survey.ts";
 import { withPathsOf, withStage } from "./tree-edit.ts";
 
@@ -24,8 +24,7 @@ export function withoutParts(
   options: MergeOptions,
 ): [Oid, Oid][] {
   const files = openFiles(objects);
-  const treeOf = (oid: Oid): Oid => summaryOf(objects, oid).tree;
-  const [before, after] = [treeBefore(objects, commit), treeOf(commit)];
+  const [before, after] = [treeBefore(objects, commit), cachedTreeOf(objects, commit)];
   const pathsChangedIn = (tree: Oid): string[] =>
     files.trees.differences(before, tree).map(({ path }) => path);
   // An earlier part may have made the lines that a dropped one changed. Its files go back to the dropped part's parent.
@@ -35,8 +34,8 @@ export function withoutParts(
     ...pathsChangedIn(forceOnto(objects, before, earlier, options)),
   ]);
   const reverts = dropped.toReversed().map((part): [Oid, Oid] => [
-    treeOf(part),
-    withPathsOf(objects, treeOf(part), treeBefore(objects, part), shared),
+    cachedTreeOf(objects, part),
+    withPathsOf(objects, cachedTreeOf(objects, part), treeBefore(objects, part), shared),
   ]);
 
   // In any other file, the own changes are those that go beyond the dropped parts.

@@ -7,6 +7,7 @@ import type { Refusal } from "../workspace/workspace.ts";
 import { hasLabel, oneLine, type PullRequest, takesOnlyApproved } from "./host.ts";
 import { readHeads } from "./stage-refs.ts";
 import type { Target } from "./target.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 
 export const PULL_REFUSED = "pull request refused";
 /** How the report starts if the label that queued a ticket was removed. */
@@ -76,7 +77,7 @@ export function createAdmission(target: Target): Admission {
     if (missing !== null && head !== candidate) {
       const why =
         `${missing}. agentq updated it to the commit that would land, and a push can dismiss an approval. ` +
-        `That commit, ${head!.slice(0, 12)}, now lands unchanged unless ${branch} moves first.`;
+        `That commit, ${shortOid(head!)}, now lands unchanged unless ${branch} moves first.`;
       return refuse(advice`${why} When it is approved, ${again}`);
     }
     if (missing !== null) return refuse(advice`${missing}. When it is approved, ${again}`);

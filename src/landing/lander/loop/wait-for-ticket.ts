@@ -1,6 +1,7 @@
 /** Waits for one ticket's result, and lands the tickets ahead of it. */
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 import type { Oid } from "../../../git/types.ts";
 import { numberOf, type ResultEntry, type TicketEntry } from "../../queue/chain/chain.ts";
 import { findResult } from "../../queue/chain/early.ts";
@@ -129,9 +130,7 @@ function refusal(
   queue: Queue,
   { message: { ticket, candidate, reason, agentq } }: ResultEntry,
 ): string {
-  return `${taskOrTicketName(agentq?.number, ticket)}: refused ${
-    candidate.slice(0, 12)
-  }: ${reason} ` +
+  return `${taskOrTicketName(agentq?.number, ticket)}: refused ${shortOid(candidate)}: ${reason} ` +
     `(${spell("show", ticket, queue.flags)})`;
 }
 
@@ -157,7 +156,7 @@ export function anothersTicket(queue: Queue, ticket: number, candidate: Oid): Ag
   return new AgentqError(
     "ticket-unknown",
     `ticket ${ticket} now belongs to another submission: ${
-      candidate.slice(0, 12)
+      shortOid(candidate)
     }, which this machine submitted under that number, ` +
       "is not in the queue any more",
     {

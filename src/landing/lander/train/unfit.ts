@@ -19,6 +19,7 @@ import type { TipDoubt } from "./tip.ts";
 import { WHERE_CHECKS_RUN } from "../../settings/rules-advice.ts";
 import { hostOfMachine } from "../../checks/runs/machine-name.ts";
 import { settingOf } from "../../settings/install.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 
 /** A machine that seems to be the only one waits just long enough for an idle lander's next poll. */
 const LONE_WAIT_MS = 10_000;
@@ -64,7 +65,7 @@ export function unfitHere({ car, findings }: Open, context: UnfitContext): Unfit
   const report = found.failure.local?.report ?? "";
   const why = whyUnfit(found, report);
   if (step === "waiting") {
-    const candidate = car.ticket.message.candidate.slice(0, 12);
+    const candidate = shortOid(car.ticket.message.candidate);
     const remedy = found.cannotInstall
       ? OLD_IMAGE
       : `To see its output here, run ${spell("try", { candidate })}`;

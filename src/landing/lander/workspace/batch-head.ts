@@ -8,7 +8,7 @@
  *     base ────────────── HEAD          base ── 4 ── 5 ── 6 ── undo ── HEAD
  *       └── 4 ── 5 ── 6 ──┘
  */
-import { parseCommit, serializeCommit } from "../../../git/objects/commit.ts";
+import { readCommit, serializeCommit } from "../../../git/objects/commit.ts";
 import { hashObject } from "../../../git/objects/oid.ts";
 import type { Oid } from "../../../git/types.ts";
 import { BATCH_MESSAGE } from "../../checks/runs/batch-message.ts";
@@ -19,7 +19,7 @@ import type { WorkingObjects } from "../../queue/objects/working-objects.ts";
 export function headOfRun(objects: WorkingObjects, request: CheckoutRequest): Oid {
   const { commit, base, tickets } = request;
   if (tickets.length < 2 || base === null || commit === base) return commit;
-  const read = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
+  const read = (oid: Oid) => readCommit(objects, oid);
   const last = read(commit);
   if (last.parents[0] === base) return commit;
   function write(tree: Oid, parents: Oid[]): Oid {

@@ -1,7 +1,7 @@
 /** Recognizes what cloud agents often get: a copy of a project that uses agentq, without its remote. */
 import fs from "node:fs";
 import { isAgentqError } from "../../../errors.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import { PULL_REQUEST_ROUTE } from "../../queue/chain/pull-request-route.ts";
 import { branchConfigEntry, CONFIG_FILE } from "../../settings/branch-config.ts";
@@ -19,7 +19,7 @@ export function isDetachedCopy(repository: Repository): boolean {
   try {
     const { oid } = repository.head();
     return oid !== null &&
-      branchConfigEntry(objects, parseCommit(objects.read(oid).data, oid).tree) !== null;
+      branchConfigEntry(objects, treeOf(objects, oid)) !== null;
   } catch (error) {
     // Other commands report a damaged clone.
     if (!isAgentqError(error)) throw error;

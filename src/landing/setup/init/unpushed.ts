@@ -4,7 +4,7 @@
  */
 import { enumerate } from "../../../git/history/enumerate.ts";
 import { isAncestor } from "../../../git/history/history.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { readCommit } from "../../../git/objects/commit.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
 import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
@@ -47,7 +47,7 @@ export async function copyUnpushed(
     }
   });
   const commits = new Set(own.filter(({ type }) => type === "commit").map(({ oid }) => oid));
-  const bases = [...commits].flatMap((oid) => parseCommit(store.read(oid).data, oid).parents)
+  const bases = [...commits].flatMap((oid) => readCommit(store, oid).parents)
     .filter((oid) => !commits.has(oid));
   return {
     ...origin,

@@ -9,7 +9,7 @@ import { isDeepStrictEqual } from "node:util";
 import type * as z from "zod/mini";
 import { attempt } from "../../../errors.ts";
 import { realPathOrNull } from "../../../git/files.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import { isFileMode, isGitlinkMode, isSymlinkMode } from "../../../git/objects/tree.ts";
 import { pathFromBytes } from "../../../git/paths/quote.ts";
 import type { Oid } from "../../../git/types.ts";
@@ -70,7 +70,7 @@ export function changedSettings(
     [...settings, ...present].some((one) => contains(one, path) || contains(path, one));
   return inClone(clone, ({ objects }) => {
     const trees = treePaths(objects);
-    const tree = base ? parseCommit(objects.read(base).data, base).tree : objects.format.emptyTree;
+    const tree = base ? treeOf(objects, base) : objects.format.emptyTree;
     const inBase = (path: string) => trees.at(tree, Buffer.from(path).toString("latin1"));
     // The merge of a repair may not be committed, so a path that differs from HEAD can equal the base's.
     function differs(path: string): boolean {

@@ -11,7 +11,7 @@ import { join } from "node:path";
 import { isAncestor } from "../../../../git/history/history.ts";
 import { writeSynced } from "../../../../git/merge-state/merge-state.ts";
 import { operationInProgress } from "../../../../git/merge-state/operation.ts";
-import { parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
+import { readCommit, serializeCommit, treeOf } from "../../../../git/objects/commit.ts";
 import { storeTree } from "../../../../git/objects/tree-store.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import { reflogTime } from "../../../../git/refs/reflog.ts";
@@ -43,19 +43,18 @@ export async function leaveConflict(
 ): Promise<string[]> {
   const { withStage } = await import("../../../integrate/provenance/tree-edit.ts");
   const { applyMerge } = await import("../apply-merge.ts");
-  const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
   const conflict = [
-    withStage(objects, treeOf(head), stages, 1),
-    withStage(objects, treeOf(head), stages, 2),
+    withStage(objects, treeOf(objects, head), stages, 1),
+    withStage(objects, treeOf(objects, head), stages, 2),
     withStage(objects, tree, stages, 3),
   ] as const;
   const committer = `agentq <agentq@localhost> ${reflogTime()}`;
   const content = serializeCommit({
-    tree: treeOf(onto),
+    tree: treeOf(objects, onto),
     parents: [onto],
     author,
     committer,
-    headers: headersFor(treeOf(onto), { sources, conflict }),
+    headers: headersFor(treeOf(objects, onto), { sources, conflict }),
     message: "Rebuild on the branch\n",
   });
   const placeholder = repository.objects.batch(() => {
@@ -93,11 +92,11 @@ export async function finishRebuild(
   const { newCommits } = await import("../../../integrate/provenance/landed.ts");
   const moved = new Map<Oid, Oid>();
   for (const oid of newCommits(objects, placeholder, head)) {
-    const commit = parseCommit(objects.read(oid).data, oid);
+    const commit = readCommit(objects, oid);
     const isResolution = commit.parents.includes(placeholder);
     if (!isResolution && !commit.parents.some((parent) => moved.has(parent))) continue;
     const { parents, author } = isResolution
-      ? parseCommit(objects.read(placeholder).data, placeholder)
+      ? readCommit(objects, placeholder)
       : { ...commit, parents: commit.parents.map((parent) => moved.get(parent) ?? parent) };
     const headers = [
       ...commit.headers.filter(({ name }) => name === "encoding"),

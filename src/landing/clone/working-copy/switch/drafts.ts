@@ -4,7 +4,7 @@
  */
 import * as z from "zod/mini";
 import { AgentqError, attempt } from "../../../../errors.ts";
-import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import { commitMessage, readCommit } from "../../../../git/objects/commit.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
@@ -36,7 +36,7 @@ export interface Draft extends DraftRecord {
 export function listDrafts({ refs, objects, commonDir }: Repository): Draft[] {
   return refs.list(REFS).flatMap(({ name: ref, oid: commit }) => {
     const name = ref.slice(REFS.length);
-    const parsed = parseCommit(objects.read(commit).data, commit);
+    const parsed = readCommit(objects, commit);
     const record = parseRecord(commitMessage(parsed).slice(SUBJECT.length));
     return record && DRAFT_NAME.test(name)
       ? { ...withLiveWorktree(commonDir, record), name, ref, commit, files: parsed.tree }

@@ -14,7 +14,7 @@ import { makeWriters } from "../../../../git/merge-state/in-progress-journal.ts"
 import { planMerge } from "../../../../git/merge-state/in-progress-plan.ts";
 import { headEntries } from "../../../../git/merge-state/in-progress-staged.ts";
 import { clearMergeState, writeRootRef } from "../../../../git/merge-state/merge-state.ts";
-import { parseCommit } from "../../../../git/objects/commit.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { sparseMatcher } from "../../../../git/paths/sparse.ts";
 import { setSymbolicRef, updateRef } from "../../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
@@ -56,7 +56,7 @@ export function finishSwitch(
   known: readonly IndexEntry[],
 ): void {
   const { objects, refs } = repository;
-  const head = expandTree(objects, parseCommit(objects.read(to.head).data, to.head).tree);
+  const head = expandTree(objects, treeOf(objects, to.head));
   const forced = to.files === head.cacheTree.oid ? [] : ignoredWork(repository, head.leaves, to);
   const entries = entriesOf(repository, known, [...head.leaves, ...forced]).sort(compareEntries);
   lock.commit({ entries, cacheTree: forced.length === 0 ? head.cacheTree : null }, { sync: true });

@@ -6,7 +6,7 @@ import { type IndexFile, lockIndex, readIndex } from "../../../../git/index/inde
 import { expandTree } from "../../../../git/index/tree-leaves.ts";
 import { writeTree } from "../../../../git/index/write-tree.ts";
 import { replaceFiles } from "../../../../git/merge-state/replace-files.ts";
-import { parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
+import { serializeCommit, treeOf } from "../../../../git/objects/commit.ts";
 import { sparseMatcher } from "../../../../git/paths/sparse.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import { reflogTime } from "../../../../git/refs/reflog.ts";
@@ -84,7 +84,7 @@ export async function switchWorktree(
   const { gitDir, objects, refs } = repository;
   const {
     local = repository.head().branch,
-    files = parseCommit(objects.read(head).data, head).tree,
+    files = treeOf(objects, head),
     notes = readNotes(repository),
   } = wanted;
   const journal: SwitchJournal = {
@@ -110,7 +110,7 @@ export async function switchWorktree(
       fork() {
         const [fork] = from.head === null ? [] : mergeBases(objects, from.head, head);
         if (fork === undefined) return undefined;
-        return expandTree(objects, parseCommit(objects.read(fork).data, fork).tree).leaves;
+        return expandTree(objects, treeOf(objects, fork)).leaves;
       },
       nonce: journal.nonce,
       beforeWriting() {

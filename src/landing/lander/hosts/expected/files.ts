@@ -1,7 +1,7 @@
 /** Reads what a staged commit's files say about its CI. */
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
 import { type HostKind, HOSTS } from "../../../../git/hosts.ts";
-import { parseCommit } from "../../../../git/objects/commit.ts";
+import { readCommit, treeOf } from "../../../../git/objects/commit.ts";
 import { isFileMode, isTreeMode } from "../../../../git/objects/tree.ts";
 import type { ObjectReader, Oid } from "../../../../git/types.ts";
 import { formatOf } from "../../../../git/objects/object-format.ts";
@@ -28,8 +28,7 @@ export interface CiFiles {
 
 /** @throws `object-missing` */
 export function readCiFiles(objects: ObjectReader, kind: HostKind, tip: Oid, commit: Oid): CiFiles {
-  const treeOf = (oid: Oid): Oid => parseCommit(objects.read(oid).data, oid).tree;
-  const [trees, tree] = [treePaths(objects), treeOf(commit)];
+  const [trees, tree] = [treePaths(objects), treeOf(objects, commit)];
   const { actions } = HOSTS[kind];
   const folder = actions?.folders.find((path) => isTreeMode(trees.at(tree, path).mode));
   const entries = folder
@@ -54,8 +53,8 @@ export function readCiFiles(objects: ObjectReader, kind: HostKind, tip: Oid, com
       files.map(({ path, oid }) => [`${folder}/${pathText(path)}`, workflowIn(oid)]),
     ),
     top: [...trees.entries(tree).keys()],
-    changed: trees.differences(treeOf(tip), tree).map(({ path }) => pathText(path)),
-    isOnTip: parseCommit(objects.read(commit).data, commit).parents.join() === tip,
+    changed: trees.differences(treeOf(objects, tip), tree).map(({ path }) => pathText(path)),
+    isOnTip: readCommit(objects, commit).parents.join() === tip,
     config: validConfig(objects, tree),
   };
 }

@@ -3,14 +3,13 @@ import { spell } from "../../../../advice/spell.ts";
 import type { Breakage } from "../../../queue/chain/message-schemas.ts";
 import { taskOrTicketName } from "../../../queue/chain/task-names.ts";
 import { machineAmong } from "../../../checks/runs/machine-name.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 
 export interface BrokenAdvice {
   readonly broken: Breakage & { advice: string[] };
   /** The first command of the advice. */
   readonly command: string;
 }
-
-const short = (oid: string): string => oid.slice(0, 12);
 
 /** The fields that the ticket's result document gains. */
 export function adviseOnBreakage(ticket: number, broken: Breakage): BrokenAdvice {
@@ -52,7 +51,9 @@ function askToRepair(broken: Breakage, request: string): BrokenAdvice {
     `Fix the failure, then run ${spell("submit", { message: "Repair the branch" }, flags)}`,
   ];
   if (only) {
-    advice.push(`To undo that commit instead, run ${spell("revert", short(only.commit), flags)}`);
+    advice.push(
+      `To undo that commit instead, run ${spell("revert", shortOid(only.commit), flags)}`,
+    );
   } else if (broken.count > (broken.failedReverts?.length ?? 0)) {
     advice.push(`To undo one of those commits instead, run ${spell("revert", "COMMIT", flags)}`);
   }
@@ -72,7 +73,7 @@ function doubtAbout(
   if (!hasPassedThere && failedOn.length !== 1) return [];
   const nameOf = (machine: string): string =>
     machineAmong(machine, hasPassedThere ? [] : [passedOn, ...failedOn]);
-  const passed = `Commit ${short(lastPass)} passed this check on ${nameOf(passedOn)}`;
+  const passed = `Commit ${shortOid(lastPass)} passed this check on ${nameOf(passedOn)}`;
   const tasks = listTasks(refusedSince);
   return [
     hasPassedThere
@@ -95,7 +96,7 @@ const listTasks = (tasks: Breakage["refusedSince"] = []): string[] =>
 
 function causesOf({ lastPass, count, commits, failedReverts, skippedSince }: Breakage): string[] {
   if (lastPass === null) return ["No recent landing has passed this check."];
-  const passed = `The check last passed at ${short(lastPass)}.`;
+  const passed = `The check last passed at ${shortOid(lastPass)}.`;
   if (count === 0 && skippedSince) {
     return [`${passed} Since then, this work has landed without it:`, ...listTasks(skippedSince)];
   }
@@ -110,7 +111,7 @@ function causesOf({ lastPass, count, commits, failedReverts, skippedSince }: Bre
     } bypassed the queue:`,
     ...commits.map(({ commit, subject, author }) => {
       const note = failedReverts?.includes(commit) ? " (reverting it did not help)" : "";
-      return `  ${short(commit)} "${subject}" by ${author}${note}`;
+      return `  ${shortOid(commit)} "${subject}" by ${author}${note}`;
     }),
     ...count > commits.length ? [`  and ${count - commits.length} more`] : [],
   ];

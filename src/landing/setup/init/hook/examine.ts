@@ -4,7 +4,7 @@ import fs from "node:fs";
 import { dirname, join, relative, resolve } from "node:path";
 import { shellWord } from "../../../../advice/shell-word.ts";
 import { spell } from "../../../../advice/spell.ts";
-import { parseCommit } from "../../../../git/objects/commit.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { MODE } from "../../../../git/objects/tree.ts";
 import { openRepository, type Repository } from "../../../../git/repository/repository.ts";
 import { userWorktrees } from "../../../../git/repository/user-worktrees.ts";
@@ -128,7 +128,7 @@ function gapInNewWorktrees(
   const tip =
     refs.list("refs/remotes/").find(({ name }) => name === `refs/remotes/${remote}/${branch}`)
       ?.oid ?? repository.head().oid;
-  const tree = tip ? parseCommit(objects.read(tip).data, tip).tree : objects.format.emptyTree;
+  const tree = tip ? treeOf(objects, tip) : objects.format.emptyTree;
   // husky 9 and husky 8 generate these, and have git ignore them.
   const helpers = ["h", "_/husky.sh"].map((name) => join(dirname(path), name)).filter((file) =>
     fs.existsSync(file)
