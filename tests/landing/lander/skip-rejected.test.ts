@@ -57,6 +57,33 @@ describe("an origin that refuses every landing", () => {
     assert.equal((await controlOf(made)).refusals, null);
   });
 
+  test("by a rule of the host counts against no ticket, and none behind is tried", async () => {
+    const made = await scene();
+    const { fake, submit, land } = made;
+    for (const name of ["one", "two"]) await submit(name);
+    let asked = 0;
+    fake.interference = {
+      push(updates) {
+        if (updates.length <= 2) return "none";
+        asked++;
+        return { refuse: "- Pushes can not update more than 2 branches or tags." };
+      },
+    };
+    const landers = ["a", "b", "c", "d"];
+    for (const who of landers) {
+      await assert.rejects(land(who), {
+        code: "push-refused",
+        message: /^a rule of the host stops the queue/,
+        hint: /allows 2 refs in one push.*The tickets stay queued/,
+      });
+    }
+    assert.equal(asked, landers.length);
+    assert.equal((await controlOf(made)).refusals, null);
+
+    fake.interference = {};
+    assert.deepEqual(reasons(await land("z")), ["landed", "landed"]);
+  });
+
   test("and then recovers lands the first ticket instead of skipping it", async () => {
     const { fake, submit, land } = await scene();
     for (const name of ["one", "two"]) await submit(name);

@@ -1,6 +1,7 @@
 /** Whose passes count once the origin has refused a machine's landing, in simulated time. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { AgentqError } from "../../../../src/errors.ts";
 import {
   afterLanding,
   afterRefusal,
@@ -52,6 +53,20 @@ test("a refusal that passes costs no run, and leaves no record", async () => {
   assert.equal((await wait("agent", agent, 0)).reason, "landed");
   assert.equal(fleet.finished.length, 1);
   assert.equal(await recorded(), undefined);
+});
+
+test("a login that fails at the landing restricts nobody, so the machine's pass counts", async () => {
+  const fleet = createFleet(1, SETTINGS);
+  fleet.fake.interference.push = (updates, who) => {
+    if (who !== "agent" || !updates.some(({ ref }) => ref === BRANCH)) return "none";
+    throw new AgentqError("auth-required", "Permission denied (publickey).");
+  };
+  const wait = (who) => fleet.run(fleet.wait(who, fleet.machine(who), 0));
+  await fleet.run(fleet.submit("agent", "a"));
+  await assert.rejects(wait("agent"), { code: "auth-required" });
+  assert.equal((await fleet.chain("lock")).at(-1).message.agentq.restriction, undefined);
+  const { reason, agentq } = (await wait("other")).message;
+  assert.deepEqual([reason, agentq.run.machine], ["landed", "agent"]);
 });
 
 test("one ticket's refusals lapse an hour later, but not while it waits", () => {
