@@ -9,6 +9,23 @@ import { readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 
+/** These need a repository, another binary or a mode as their argument, so they run only by themselves. */
+const NEED_ARGUMENTS = [
+  "changelog",
+  "expected-workflows",
+  "gate-history",
+  "gate-rebases",
+  "installs",
+  "merge",
+  "merge-by-name",
+  "merge-parity",
+  "run-clones",
+  "shallow-submit",
+  "stats",
+  "status",
+  "warm-here",
+];
+
 const root = resolve(import.meta.dirname!, "..");
 const wanted = process.argv.slice(2);
 const all = readdirSync(join(root, "bench")).filter((file) => file.endsWith(".ts")).map((file) =>
@@ -20,14 +37,11 @@ if (unknown.length > 0) {
   process.exit(64);
 }
 let code = 0;
-// These need a repository as their argument: run them by themselves.
-for (
-  const name of wanted.length > 0
-    ? wanted
-    : all.filter((one) =>
-      !["merge", "merge-by-name", "merge-parity", "gate-history", "gate-rebases"].includes(one)
-    )
-) {
+const chosen = wanted.length > 0 ? wanted : all.filter((name) => !NEED_ARGUMENTS.includes(name));
+if (wanted.length === 0) {
+  console.log(`These need arguments. Run each as bun bench/NAME.ts: ${NEED_ARGUMENTS.join(", ")}`);
+}
+for (const name of chosen) {
   console.log(`\n== ${name}`);
   const run = spawnSync(
     join(root, "node_modules", ".bin", "bun"),
