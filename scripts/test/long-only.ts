@@ -2,7 +2,6 @@
  * The costly repeats that only `test:long` plays. Each has a test of the same behaviour that stays in CI.
  * An entry or a key is the start of a path below tests/.
  */
-import { COVERED_ELSEWHERE } from "./covered-elsewhere.ts";
 import { FURTHER_ROWS } from "./further-rows.ts";
 
 /** These run at the quick size only if the command names a path, or in `.ci/run` if they have changed. */
@@ -21,10 +20,9 @@ export const LONG_FILES: readonly string[] = [
 ];
 
 /** Each pattern matches a part of a test's own name, so it must not begin with `^`. */
-export const LONG_TESTS: readonly (readonly [string, readonly RegExp[]])[] = [
-  COVERED_ELSEWHERE,
+export const LONG_TESTS: readonly (readonly [string, readonly RegExp[]])[] = Object.entries(
   FURTHER_ROWS,
-].flatMap(Object.entries);
+);
 
 /** Matches the names of the file's tests that only `test:long` plays, if it has any. */
 export function longTestsOf(file: string): RegExp | undefined {

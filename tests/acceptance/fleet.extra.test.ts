@@ -1,4 +1,4 @@
-/** Trains over HTTP, with agents that are killed, tickets that are cancelled, and an older version. */
+/** Trains over HTTP, with agents that are killed, and tickets that are cancelled. */
 import assert from "node:assert/strict";
 import { dirname, join } from "node:path";
 import fc from "fast-check";
@@ -9,7 +9,6 @@ import { logLines, makeOrigin } from "../e2e/harness/origin.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { serveGit } from "../git/transport-http/server.ts";
 import { git, tempDir } from "../helpers/git.ts";
-import { releasedBinary } from "../helpers/released.ts";
 import { size } from "../helpers/size.ts";
 
 async function withOrigin(verify: string, body): Promise<void> {
@@ -90,22 +89,3 @@ scenario("a fleet with kills and cancels lands exactly the good tickets", () => 
     checkLaws(origin, { killed: true, lockHeld: true });
   });
 });
-
-scenario(
-  "a queue that 0.2.0 has jammed drains with the next submit",
-  () =>
-    withOrigin("true", async (origin) => {
-      const old = { binary: releasedBinary("0.2.0") };
-      const agent = makeAgent(origin, { env: { AGENTQ_LEASE_TTL: "120" } });
-      // 0.2.0 cannot push to a lane twice, and the fifth ticket returns to the first lane.
-      for (let i = 0; i < 6; i++) {
-        agentCommit(agent, { [`change-${i}`]: `${i}\n` });
-        const { error } = await runJson(agent, ["submit"], i < 4 ? 0 : 2, old);
-        assert.equal(error?.code, i < 4 ? undefined : "object-missing");
-      }
-      agentCommit(agent, { last: "last\n" });
-      await runJson(agent, ["submit"]);
-      assert.deepEqual(results(origin).map(({ reason }) => reason), Array(7).fill("landed"));
-      checkLaws(origin);
-    }),
-);

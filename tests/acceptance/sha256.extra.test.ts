@@ -2,12 +2,11 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { git, withSha256 } from "../helpers/git.ts";
-import { disk, http, ssh } from "./origins.ts";
+import { http, ssh } from "./origins.ts";
 import { make } from "./projects.ts";
 import { runStory } from "./story.ts";
 
 const SETTINGS = [
-  ["on disk, in worktrees", disk, "worktrees", ["stack"]],
   ["over HTTP, in git's clones", http, "clones", ["direct push", "failure"]],
   ["over ssh, without git", ssh, "without git", ["conflict"]],
 ] as const;

@@ -11,7 +11,6 @@ import {
   type Ci,
   mainOf,
   seed,
-  stagedRefs,
   startCi,
 } from "../hosts/hosted-repository.ts";
 import { assertSettled } from "../hosts/landings.ts";
@@ -103,13 +102,6 @@ test("a cancel after the announcement is too late", {}, async ({ repo, ci, ada }
   await assertSettled(repo, ci);
 });
 
-test("CI that never reports is named", { verifyTimeout: 3 }, async ({ repo, ci, ada }) => {
-  await ci.stop();
-  const { report } = await runJson(ada, ["submit"], 1);
-  assert.match(report, /\bci\b/);
-  assert.deepEqual([landedFiles(repo), stagedRefs(repo)], [[], ""]);
-});
-
 test("only the lock holder polls the API", {}, async ({ repo, ci, ada, ben }) => {
   await ci.stop();
   git(ben.dir, "config", "http.extraHeader", "X-Agent: ben");
@@ -122,29 +114,4 @@ test("only the lock holder polls the API", {}, async ({ repo, ci, ada, ben }) =>
   assert.deepEqual(asked, ["/api/v4/version"]);
   await repo.report(git(ada.dir, "rev-parse", "HEAD"), "success");
   assert.equal((await holder.done).status, 0);
-});
-
-const batched = { batch: 8 };
-test("land --watch outlasts an outage and a refusal", batched, async ({ repo, ci, ada, ben }) => {
-  await repo.api("PATCH", "/branch_protections/main", { protected_file_patterns: "ada" });
-  for (const agent of [ada, ben]) await runJson(agent, ["submit", "--no-wait"]);
-  const pass = repo.server.intercept!;
-  let outage = 5;
-  repo.server.intercept = (exchange, response) => {
-    if (!exchange.url.startsWith("/api/") || outage-- <= 0) return pass(exchange, response);
-    response.writeHead(503).end();
-    return true;
-  };
-  const lander = start(agentOf(repo), ["land", "--watch"]);
-  try {
-    const isOver = () => landedFiles(repo).length > 0 && stagedRefs(repo) === "";
-    await until("the next ticket", () => lander.child.exitCode !== null || isOver(), 240);
-    assert.equal(lander.child.exitCode, null, lander.stderr());
-    assert.match((await runJson(ada, ["wait", "0"], 1)).report, /protected file/i);
-    assert.deepEqual(landedFiles(repo), ["ben"]);
-    await assertSettled(repo, ci);
-  } finally {
-    lander.kill("SIGTERM");
-    await lander.done;
-  }
 });

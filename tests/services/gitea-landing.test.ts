@@ -1,4 +1,4 @@
-/** Batches, pull requests and local checks on a protected Gitea branch. */
+/** Batches and pull requests on a protected Gitea branch. */
 import assert from "node:assert/strict";
 import { basename } from "node:path";
 import { after } from "node:test";
@@ -39,23 +39,6 @@ scenario(`${TICKETS} queued tickets need at most two CI runs`, async () => {
   const staged = [...ci.runs.keys()].filter((commit) => commit !== head);
   assert.ok(staged.length <= 2, `${staged.length} runs`);
   assert.equal((await repo.pulls())[0].state, "merged");
-  await assertSettled(repo, ci);
-});
-
-scenario("a train needs both its local and its hosted check", async () => {
-  const repo = await create();
-  const verify = ["test ! -e wrong", { host: "gitea", checks: ["ci"] }];
-  seed(repo, { verify, batch: 2, parallel: 2 });
-  await repo.protect();
-  const agent = agentOf(repo);
-  for (const name of ["one", "bad", "wrong", "two"]) {
-    git(agent.dir, "checkout", "-q", "-b", name, "origin/main");
-    agentCommit(agent, { [name]: "1\n" }, name);
-    await runJson(agent, ["submit", "--no-wait"]);
-  }
-  const ci = startCi(repo);
-  await runJson(agent, ["wait", "3"]).finally(ci.stop).finally(repo.server.close);
-  assert.equal(git(repo.dir, "ls-tree", "--name-only", "main"), "README\nagentq.json\none\ntwo");
   await assertSettled(repo, ci);
 });
 

@@ -23,19 +23,16 @@ const WAYS = {
   "embedded-ssh": { base: gitea.ssh, env: { HOME: gitea.home } },
 };
 
-/** At the quick size, only these run Gitea's hooks for the queue's refs too. */
-const WITH_ALL_HOOKS = ["sha256", "protected"];
-
-async function repository(name: string, base: string, format = "sha1"): Promise<TestOrigin> {
+async function repository(name: string, base: string): Promise<TestOrigin> {
   await gitea.api("POST", "/user/repos", {
     name,
     private: true,
-    object_format_name: format,
     auto_init: true,
     default_branch: "main",
   });
   const dir = join(gitea.repositories, `${name}.git`);
-  if (!LONG && !WITH_ALL_HOOKS.includes(name)) limitHooksToBranches(dir);
+  // At the quick size, only one repository runs Gitea's hooks for the queue's refs too.
+  if (!LONG && name !== "protected") limitHooksToBranches(dir);
   return { ...makeOrigin(), dir, url: `${base}/${name}.git` };
 }
 
@@ -67,17 +64,6 @@ for (const [way, { base, env }] of Object.entries(WAYS)) {
     git(origin.dir, "fsck", "--strict");
   });
 }
-
-scenario("a ticket lands in a SHA-256 repository", async () => {
-  const origin = await repository("sha256", gitea.http, "sha256");
-  const agent = agentOf(origin, WAYS.http.env);
-  const candidate = agentCommit(agent, { f: "1\n" });
-  assert.equal(candidate.length, 64);
-  await runJson(agent, ["submit", "--verify-cmd", "test -f f"]);
-  const shown = await gitea.api("GET", "/repos/ada/sha256/branches/main");
-  assert.equal(shown.commit.id, candidate);
-  for (const { dir } of [origin, agent]) git(dir, "fsck", "--strict");
-});
 
 scenario("a protected branch refuses the whole publication, and costs no ticket", async () => {
   const origin = await repository("protected", gitea.http);

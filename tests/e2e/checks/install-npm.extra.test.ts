@@ -88,16 +88,6 @@ scenario("each run finds what a test tool has downloaded during the warm-up", as
   assert.ok(await lands({ "check.sh": ADDS, ".npmrc": "# Another installation\n" }));
 });
 
-scenario("a retry without caches falls back on the warmed installation", async () => {
-  const { agent, installs, goOffline, lands } = await npmProject({ files: { "check.sh": ADDS } });
-  await runJson(agent, ["warm"]);
-  goOffline();
-  fs.rmSync(join(agent.env.HOME, ".npm"), { recursive: true });
-  assert.equal(await lands({ "check.sh": "false" }), false);
-  assert.ok(await lands({}));
-  assert.equal(installs(), 1);
-});
-
 const PREPARES = { prepare: "sh prepare.sh" };
 
 scenario("the project's script builds from each commit, and the packages stay", async () => {
@@ -114,18 +104,6 @@ scenario("the project's script builds from each commit, and the packages stay", 
   assert.equal(await lands({ "prepare.sh": "cp source built; false" }), false);
   assert.ok(await lands({}));
   assert.equal(installs(), 1);
-});
-
-scenario("a dependency's script that finds the project runs for each commit", async () => {
-  const script = 'cp "$INIT_CWD/source" generated';
-  const files = {
-    "prepare.sh": "",
-    source: "good",
-    "check.sh": "grep good node_modules/dep/generated",
-  };
-  const { lands } = await npmProject({ script, scripts: PREPARES, files });
-  assert.ok(await lands({}));
-  assert.equal(await lands({ source: "bad" }), false);
 });
 
 scenario("a dependency's script leaves no output of a file that has changed or gone", async () => {

@@ -6,21 +6,6 @@ import { withWorld } from "../submit/world.ts";
 
 const story = (name, body) => scenario(name, () => withWorld(body));
 
-story("a refusal names the task that removed a file", async ({ ada, ben, server, titles }) => {
-  const enter = container("job", `${server.url}/origin.git`);
-  await ada("echo 'extern int x;' > old.h; agentq submit -m Header");
-  await ben(enter);
-  await ada("mv old.h new.h; agentq submit -m Rename; save Other other; agentq submit");
-  const text = await ben(`${enter}; echo '#include "old.h"' > use.c; agentq submit -m Use`, 1);
-  assert.match(text, /verify command failed\n {2}Meanwhile task 1 "Rename" removed old\.h\.\n/);
-  const { results: [result] } = JSON.parse(await ben(`${enter}; agentq wait --json --quiet`, 1));
-  assert.deepEqual([result.blame, result.changedMeanwhile], ["ticket", [
-    { path: "old.h", how: "removed", task: 1, ticket: 1, title: "Rename", hasLanded: true },
-  ]]);
-  await ben(`${enter}; ${result.command}; test ! -e old.h; sed -i s/old/new/ use.c; agentq submit`);
-  assert.equal(titles().at(-1), "Use");
-});
-
 story("a refusal names the task that removed a function", async ({ ada, ben, server, titles }) => {
   const enter = container("job", `${server.url}/origin.git`);
   await ada("echo 'int strip(void) { return 0; }' > lib.c; agentq submit -m Library");

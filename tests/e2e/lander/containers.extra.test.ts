@@ -8,12 +8,11 @@ import { join } from "node:path";
 import { contained } from "../../helpers/containers.ts";
 import { git, tempDir, tryGit } from "../../helpers/git.ts";
 import { sample, sampleUntil, size } from "../../helpers/size.ts";
-import { type Agent, agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
-import { results } from "../harness/chains.ts";
+import { type Agent, agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
 import { countCalls, DURABLE_CALLS, killAtCall, spread } from "../harness/faults.ts";
 import { checkLaws, leftovers } from "../harness/laws.ts";
 import { makeOrigin, type TestOrigin, verifyCommand } from "../harness/origin.ts";
-import { scenario, sleep } from "../harness/scenario.ts";
+import { scenario } from "../harness/scenario.ts";
 
 const container = () => ["/usr/bin/unshare", ...contained().slice(1)];
 
@@ -133,50 +132,6 @@ scenario(
       assert.deepEqual(left.filter((name) => /\.lock$|^agentq-life-/.test(name)), [], where);
     }
     assert.ok(locks > 0, "no kill left the lock of the index");
-  },
-);
-
-scenario(
-  "submits from several containers all land while other containers are being killed",
-  async () => {
-    const origin = makeOrigin();
-    const ROUNDS = size(1, 3);
-    const fleet = [0, 1, 2].map(() => makeAgent(origin));
-    const victims = [0, 1].map(() => makeAgent(origin));
-    let busy = fleet.length;
-    const landed = fleet.map(async (agent) => {
-      for (let round = 0; round < ROUNDS; round++) {
-        freshCommit(agent);
-        const { outcome } = await runJson(agent, ["submit"], 0, { wrapper: container() });
-        assert.equal(outcome, "landed");
-      }
-    });
-    for (const work of landed) work.catch(() => {}).finally(() => busy--);
-    const killed = victims.map(async (agent) => {
-      for (let round = 0; busy > 0; round++) {
-        freshCommit(agent);
-        const running = start(anew(agent), ["submit"], { wrapper: container() });
-        await sleep(40 + Math.random() * 200);
-        // This kills every process in the container.
-        running.kill("SIGKILL");
-        await running.done;
-      }
-    });
-    await Promise.all([...landed, ...killed]);
-    const last = makeAgent(origin);
-    freshCommit(last);
-    assert.equal((await runJson(last, ["submit"], 0, { wrapper: container() })).outcome, "landed");
-    for (let i = 0; i < 20 && signs(origin).length > 0; i++) {
-      freshCommit(last);
-      await runJson(last, ["submit", "--no-wait"], 0, { wrapper: container() });
-    }
-    assert.deepEqual(signs(origin), []);
-    assert.deepEqual(refLocks(origin), []);
-    assert.ok(results(origin).length >= fleet.length * ROUNDS + 1);
-    checkLaws(origin, { killed: true });
-    assert.ok(
-      readdirSync(join(origin.dir, "objects/pack")).every((name) => !name.endsWith(".keep")),
-    );
   },
 );
 

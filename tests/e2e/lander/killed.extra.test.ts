@@ -324,33 +324,6 @@ overOne(
   },
 );
 
-overOne(
-  "disk",
-  "SIGSTOP past the ttl in the landing push: the resumed push is rejected atomically",
-  async (make) => {
-    const gate = makeGate();
-    const origin = make();
-    installHooks(origin, onRef("refs/heads/main", gate.shell));
-    const sleeper = makeAgent(origin, { env: SHORT });
-    const other = makeAgent(origin, { env: SHORT });
-    agentCommit(sleeper, { "s.txt": "s\n" });
-    agentCommit(other, { "o.txt": "o\n" });
-    const asleep = start(sleeper, ["submit", "--json", "--verify-cmd", verifyCommand(origin)]);
-    await gate.reached();
-    await suspendOutsideRefLocks(asleep, origin.dir);
-    const landed = await runJson(other, ["submit", "--verify-cmd", verifyCommand(origin)]);
-    assert.deepEqual([landed.ticket, landed.outcome], [1, "landed"]);
-    const tip = tipOf(origin);
-    gate.open();
-    asleep.kill("SIGCONT");
-    const woken = await asleep.done;
-    assert.equal(woken.status, 0, woken.stderr);
-    assert.equal(woken.json.lander, landed.lander);
-    assert.equal(tipOf(origin), tip);
-    checkLaws(origin);
-  },
-);
-
 onlyWithInit(scenario)(
   "SIGSTOP while holding the origin's ref locks: the locks are not broken and both tickets land",
   async () => {

@@ -1,7 +1,7 @@
 /** An HTTP response can be lost after the server applied the request. Nothing may happen twice. */
 import assert from "node:assert/strict";
 import { git } from "../../helpers/git.ts";
-import { sample, size } from "../../helpers/size.ts";
+import { size } from "../../helpers/size.ts";
 import { type Agent, agentCommit, makeAgent, run, runJson, start } from "../harness/agent.ts";
 import { results } from "../harness/chains.ts";
 import { checkLaws } from "../harness/laws.ts";
@@ -186,43 +186,6 @@ scenario(
     checkLaws(origin);
   },
 );
-
-scenario("SIGKILL before or after an HTTP request: another lander lands the ticket", async () => {
-  const { origin: probe, proxy: counting } = await proxied();
-  const first = await prepared(probe);
-  await runJson(first, ["submit", "--no-wait"]);
-  const before = counting.requests.length;
-  assert.equal((await run(makeAgent(probe), ["land"])).status, 0);
-  const total = counting.requests.length - before;
-  counting.stop();
-  // An odd step, so that the sample has kills both before and after a request.
-  for (const n of sample([...Array(total).keys()], 5)) {
-    for (const when of size([n % 2 ? "before" : "after"], ["before", "after"])) {
-      const { origin, direct, proxy } = await proxied();
-      const agent = await prepared(origin);
-      await runJson(agent, ["submit", "--no-wait", "--verify-cmd", verifyCommand(origin)]);
-      const lander = makeAgent(origin);
-      const rescuer = makeAgent(origin, { env: { AGENTQ_LEASE_TTL: "0.5" } });
-      git(rescuer.dir, "config", "remote.origin.url", direct);
-      let seen = 0;
-      const running = { kill: () => {} };
-      proxy.decide = () => {
-        if (seen++ !== n) return "pass";
-        if (when === "after") return { after: () => running.kill() };
-        running.kill();
-        return "stall";
-      };
-      const landing = start(lander, ["land"]);
-      running.kill = () => landing.kill("SIGKILL");
-      await landing.done;
-      const result = await runJson(rescuer, ["wait", "1"]);
-      assert.equal(result.outcome, "landed", `killed ${when} request ${n}`);
-      proxy.stop();
-      // A lander killed after publishing leaves the lock held until somebody needs it.
-      checkLaws(origin, { lockHeld: true });
-    }
-  }
-});
 
 scenario(
   "a delayed landing push that arrives after a takeover is rejected atomically",

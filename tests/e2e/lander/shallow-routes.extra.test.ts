@@ -121,18 +121,3 @@ scenario(
       assert.equal(await bigFilesIn(() => Promise.all(agents.map(submit))), 1);
     }),
 );
-
-const READS_HISTORY = "git describe && git log --stat >/dev/null && git cat-file -e v1:old";
-
-scenario(
-  "with older settings, checks still see all history and the tags",
-  () =>
-    withOrigin("http", { requires: "0.7", verify: READS_HISTORY }, async (origin, bigFilesIn) => {
-      const agent = makeAgent(origin, SHALLOW);
-      write(agent.dir, "one", "1\n");
-      await runJson(agent, ["submit", "-m", "One"]);
-      addCommits(origin, 70);
-      write(agent.dir, "two", "2\n");
-      assert.equal(await bigFilesIn(() => runJson(agent, ["submit", "-m", "Two"])), 0);
-    }),
-);

@@ -5,7 +5,7 @@ import { join } from "node:path";
 import { git, tempDir } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, run, start } from "../harness/agent.ts";
 import { results } from "../harness/chains.ts";
-import { logLines, makeOrigin, pushOutside } from "../harness/origin.ts";
+import { logLines, makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
 import { weaveLandAll } from "../harness/weave.ts";
 
@@ -118,18 +118,6 @@ scenario(
     assert.equal((await run(agents[0], ["land"])).status, 0);
     assert.deepEqual(runs(), ["0", "1"]);
     assert.deepEqual(reasons(), ["landed", "landed", "verify command failed", "landed"]);
-  },
-);
-
-scenario(
-  "a check that fails on the branch itself is blamed on the branch, and nothing broken lands",
-  async () => {
-    const { origin, agents, open, files } = await fleet({}, ["good"]);
-    open();
-    pushOutside(origin, { "change-9": "bad" });
-    const { status, json } = await run(agents[0], ["wait", "0", "--json"]);
-    assert.deepEqual([status, json.reason, json.blame], [1, "verify command failed", "branch"]);
-    assert.deepEqual(files(), ["change-9"]);
   },
 );
 

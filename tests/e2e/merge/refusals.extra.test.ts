@@ -441,26 +441,6 @@ scenario("resubmitting with other flags warns that the ticket is unchanged", asy
   assert.match(long.error.message, /longer than 4096 bytes/);
 });
 
-scenario(
-  "the gate refuses the result of a merge driver that drops the branch's change",
-  async () => {
-    const origin = makeOrigin();
-    const a = makeAgent(origin);
-    agentCommit(a, { ".gitattributes": "shared.txt merge=mine\n", "shared.txt": "one\n" });
-    assert.equal((await runJson(a, ["submit"])).outcome, "landed");
-    git(a.dir, "config", "merge.mine.driver", "true");
-    const b = makeAgent(origin);
-    agentCommit(b, { "shared.txt": "two\n" });
-    assert.equal((await runJson(b, ["submit"])).outcome, "landed");
-    agentCommit(a, { "shared.txt": "three\n" });
-    const refused = await run(a, ["submit", "--json"]);
-    assert.equal(refused.status, 1);
-    assert.equal(refused.json.ticket, 3, "one ticket for the conflict, and one for its resolution");
-    assert.match(refused.json.report, /shared\.txt[^]*two/);
-    assert.equal(git(origin.dir, "show", "main:shared.txt"), "two");
-  },
-);
-
 scenario("a merge whose content filter fails is not left half done", async () => {
   const origin = makeOrigin();
   const [a, b] = [makeAgent(origin), makeAgent(origin)];

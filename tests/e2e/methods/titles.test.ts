@@ -44,11 +44,6 @@ for (
     ["nor does one with a type", "save A a; echo 1 > b; agentq submit -m 'fix: typo'", "A"],
     ["nor a placeholder with a type", "save 'feat: wip' a; agentq submit -m Paging", "Paging"],
     ["a real fix does", "save A a; echo 1 >> a; agentq submit -m 'fix: sum'", "fix: sum"],
-    [
-      "a lone placeholder keeps its type",
-      "echo 1 > a; agentq submit -m 'chore: wip'",
-      "chore: wip",
-    ],
     ["a fix of something else does", "save A a; echo 1 > b; agentq submit -m 'Fix b'", "Fix b"],
     ["a repeat keeps it", `${SEARCH} --no-wait; agentq submit -m Search`, "Search"],
     [

@@ -164,24 +164,3 @@ scenario("a refused connection is a typed error", async () => {
   const refused = await runJson(agent, ["submit"], 2);
   assert.notEqual(refused.error.code, "internal");
 });
-
-scenario("credentials in urls are never printed", async () => {
-  const web = await webServer();
-  const origin = makeHttpsOrigin(web);
-  const agent = makeAgent(origin);
-  agentCommit(agent, { "a.txt": "a\n" });
-  for (
-    const args of [["submit"], ["status"], ["status", "--json"], ["log"], ["land", "--verbose"], [
-      "doctor",
-    ]]
-  ) {
-    const result = await run(agent, args);
-    const said = result.stdout + result.stderr;
-    assert.ok(
-      !said.includes(PASSWORD) && !said.includes(encodeURIComponent(PASSWORD)),
-      args.join(" "),
-    );
-  }
-  const status = await runJson(agent, ["status"]);
-  assert.match(status.url, /^https:\/\/127\.0\.0\.1:\d+\/git\//);
-});

@@ -1,50 +1,15 @@
-/** Landing over http(s): protocol 0 servers, and keeping credentials secret. */
+/** Landing over http(s) keeps credentials secret. */
 import assert from "node:assert/strict";
 import { chmodSync, readdirSync, readFileSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir } from "../../helpers/git.ts";
 import { LONG } from "../../helpers/size.ts";
-import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
+import { agentCommit, makeAgent, run } from "../harness/agent.ts";
 import { checkLaws } from "../harness/laws.ts";
-import { makeOrigin, pushOutside, SHARED_FILE, verifyCommand } from "../harness/origin.ts";
+import { verifyCommand } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 import { webServer } from "../harness/transports.ts";
 import { makeHttpsOrigin, PASSWORD, USER } from "../harness/webserver.ts";
-
-const edited = (line: number, text: string) => SHARED_FILE.replace(`line ${line}\n`, `${text}\n`);
-
-scenario("the main commands work over an HTTP server that supports only protocol 0", async () => {
-  const web = await webServer();
-  const origin = makeOrigin();
-  origin.url = web.serve(origin).old;
-  const verify = ["--verify-cmd", verifyCommand(origin)];
-  const [a, b, c] = [1, 2, 3].map(() => makeAgent(origin)) as [
-    ReturnType<typeof makeAgent>,
-    ReturnType<typeof makeAgent>,
-    ReturnType<typeof makeAgent>,
-  ];
-  assert.equal((await runJson(a, ["doctor"])).ok, true);
-  agentCommit(a, { "shared.txt": edited(1, "A") });
-  assert.equal((await runJson(a, ["submit", ...verify])).outcome, "landed");
-  agentCommit(b, { "shared.txt": edited(50, "B") });
-  assert.equal((await runJson(b, ["submit", "--no-wait", ...verify])).ticket, 1);
-  assert.equal((await runJson(c, ["status"])).unacked, 1);
-  assert.equal((await run(c, ["land"])).status, 0);
-  assert.equal((await runJson(b, ["wait", "1"])).outcome, "landed");
-  // After this push, no ref on the server points to the landed commit.
-  const outside = pushOutside(origin, { "o.txt": "o\n" });
-  agentCommit(c, { "shared.txt": edited(30, "C") });
-  assert.equal((await runJson(c, ["submit", ...verify])).outcome, "landed");
-  const shallow = makeAgent(origin, { clone: ["--depth", "1"] });
-  agentCommit(shallow, { "s.txt": "s\n" });
-  assert.equal((await runJson(shallow, ["submit", ...verify])).outcome, "landed");
-  assert.match((await run(a, ["show", "1"])).stdout, /landed/);
-  const log = await run(a, ["log", "-n", "9"]);
-  assert.equal(log.stdout.match(/landed/g)?.length, 4, log.stdout);
-  await runJson(a, ["pause", "--reason", "why"]);
-  await runJson(a, ["resume"]);
-  checkLaws(origin, { outside: [outside] });
-});
 
 /** Every file below a directory, as one text. */
 function everything(dir: string): string {

@@ -5,8 +5,6 @@ import { commit, makeRepo } from "../../helpers/git.ts";
 
 const path = [resolve("node_modules/.bin")];
 
-story("npm", () => nodeExample("npm"));
-
 story("Bun", () => nodeExample("bun", { path }));
 
 story("Deno", () => ({

@@ -82,20 +82,6 @@ for (const method of inTurn(0, METHODS)) {
   });
 }
 
-for (const method of inTurn(1, METHODS)) {
-  scenario(`an amend of a landed commit becomes a commit of its own (${method})`, async () => {
-    const { origin, ada, files } = newWorld({ method });
-    pushOutside(origin, { other: "x\n" });
-    await land(ada, "Add login", { debug: "debug\n", login: "login\n" });
-    git(ada.dir, "rm", "-q", "debug");
-    git(ada.dir, "commit", "-q", "--amend", "--no-edit");
-    await repair(ada);
-    assert.equal(git(ada.dir, "log", "--format=%s", "origin/main.."), 'Amend "Add login"');
-    await runJson(ada, ["submit"]);
-    assert.deepEqual(files(), ["login", "other"]);
-  });
-}
-
 for (const method of size(["squash"], ["merge", "squash"])) {
   scenario(`without a reflog, the lander refuses an amended commit (${method})`, async () => {
     const { ada, files } = newWorld({ method });

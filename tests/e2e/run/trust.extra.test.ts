@@ -35,14 +35,6 @@ scenario("a job's clone has the caller's hooks, excludes and local files", async
   assert.deepEqual(world.clones(), [named.clone]);
 });
 
-scenario("an agent cannot push, even after a tool has set its own hooks", async () => {
-  const world = await night(`${WITH_GIT}; git config core.hooksPath .husky/_
-    touch broken; git add -A; git commit -qm Broken; git push -q origin HEAD:main; true`);
-  await world.enqueue("a");
-  await world.run(1, "--repairs", "0");
-  assert.deepEqual(world.files(), ["agentq.json", "list"]);
-});
-
 scenario("the login reaches the agent, and is not written to the state directory", async () => {
   const world = await night(
     `${WITH_GIT}; git config http.https://git.example.com.extraheader > $MARKS/seen

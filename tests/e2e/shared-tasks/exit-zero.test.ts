@@ -29,16 +29,6 @@ story("work above an unseen refusal is a task of its own", async ({ ada, ben, ti
   assert.deepEqual(titles(), ["One", "Two", "Three"]);
 });
 
-story("a fix that became a task can be combined with the failed one", async ({ ada, titles }) => {
-  const text = await ada(
-    `save One one.c; ${SUBMIT}; agentq land; ${FIX}; ${SUBMIT} -m Fix; agentq wait`,
-    1,
-  );
-  const choices = await ada(hintAfter("other choices", text));
-  await ada(`${hintAfter("is the fix for task 0", choices)}; agentq wait --all`);
-  assert.deepEqual(titles(), ["One"]);
-});
-
 story(
   "a failure that show has printed is repaired under its title",
   async ({ ada, ben, titles }) => {

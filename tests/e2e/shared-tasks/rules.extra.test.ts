@@ -48,19 +48,6 @@ for (const moment of ["before", "during"]) {
 }
 
 scenario(
-  "a cancelled task is not queued with its parent's repair",
-  () =>
-    withWorld(async ({ ada, ben, titles }) => {
-      await ada(BROKEN_STACK);
-      await ben("agentq land; agentq cancel 1 --reason 'Not needed'");
-      const output = await ada(`agentq reopen 0; ${FIX}; ${SUBMIT}; agentq wait`, 1);
-      assert.match(output, /Not needed/);
-      await ada(`${hintAfter("To begin other work", output)}; agentq wait`);
-      assert.deepEqual(titles(), ["One"]);
-    }),
-);
-
-scenario(
   "a saved repair is not delivered after another clone's",
   () =>
     withWorld(async ({ ada, ben, offline, files }) => {
@@ -105,23 +92,6 @@ scenario(
       await ben("agentq land");
       assert.deepEqual(titles(), ["Review", "schema", "two", "three"]);
       await ada("agentq wait");
-    }),
-);
-
-scenario(
-  "a task's number reverts its repair, and the author is shown why",
-  () =>
-    withWorld(async ({ ada, ben, files }) => {
-      await ada("save One one.c; agentq submit", 1);
-      await ada(`agentq reopen 0; ${FIX}; ${SUBMIT}`);
-      await ben("agentq land; agentq revert 0 -m 'Revert: it is too slow'");
-      assert.deepEqual(files(), []);
-      const { command, report } = await ada.json("wait 0");
-      assert.equal(command, "agentq sync");
-      assert.match(report, /ben: Revert: it is too slow/);
-      assert.match(await ada("agentq revert 2", 1), /it is too slow/);
-      await ada(hintAfter("Only if", report));
-      assert.deepEqual(files(), ["one.c"]);
     }),
 );
 

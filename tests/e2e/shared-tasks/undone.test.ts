@@ -12,7 +12,6 @@ const BY_HAND = "git rm -q one.c; save Tidy tidy; git push -q";
 const LATER = "git pull -q; save Later later; git push -q";
 
 const UNDOS = [
-  ["agentq revert", "agentq revert 0", "reverted", "reverted"],
   ["git revert", GIT_REVERT, "landed", "reverted"],
   ["an edit", BY_HAND, "landed", "reverted"],
   ["a force-push", "git reset -q --hard HEAD^; git push -qf", "landed", "removed"],

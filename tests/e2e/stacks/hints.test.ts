@@ -24,17 +24,6 @@ test("cancel warns of a ticket that includes the cancelled one", () =>
     assert.match(await ada("agentq cancel 0"), /can still land with task 1/);
   }));
 
-test("a conflicted revert that is made by hand can be closed", () =>
-  withWorld(async ({ ada, titles }) => {
-    await ada("save One list; agentq submit; echo Two >> list; agentq submit -m Two");
-    await ada("agentq revert 0", 1);
-    await ada("agentq sync; echo Two > list; agentq submit -m Undo");
-    const text = await ada("agentq wait", 1);
-    assert.doesNotMatch(text, /reopen/);
-    await ada(`${/close task 2: (.*)/.exec(text)[1]}; agentq wait`);
-    assert.deepEqual(titles(), ["One", "Two", "Undo"]);
-  }));
-
 test("tasks that a conflicted rebuild has combined land apart", () =>
   withWorld(async ({ ada, ben, titles, origin }) => {
     const append = (title) => `echo ${title} >> list; save ${title} ${title}`;

@@ -28,13 +28,6 @@ test("setting a combined task aside keeps the other work of its commit", () =>
     assert.equal(await ada(WORDS), "Theirs\nGrammar\n");
   }));
 
-test("a combined task can be included", () =>
-  withWorld(async (world) => {
-    await combine(world, NEXT_TASK);
-    await world.ada((await world.ada.json("submit")).error.details.include);
-    assert.equal(await world.ada(WORDS), "Theirs\nRelease\nRelease\nGrammar\n");
-  }));
-
 test("lines that both tasks changed become a conflict", () =>
   withWorld(async (world) => {
     const { ada, files } = world;

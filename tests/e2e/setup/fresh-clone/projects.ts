@@ -188,7 +188,6 @@ export const PROJECTS = {
       "raise only the version": (n) => ({ "release.py": `__version__ = "${n}"\n` }),
     },
   },
-  "uv with a path dependency": uvWithPath,
   "uv with a path dependency and only verify": { ...uvWithPath, verify: "uv run pytest" },
   "plain npm": plainNpm,
   "npm with only --verify-cmd": {
@@ -206,21 +205,6 @@ export const PROJECTS = {
         ...scriptTest("outside/patch", n),
       }),
       "drop a patch that is in use": () => ({ "patch.sh": "" }),
-    },
-  },
-  "npm with an install script": {
-    ...NPM,
-    files: {
-      "package.json": topManifest({ prepare: "mkdir -p dist && cp index.js dist" }),
-      "index.js": script(0),
-      ...scriptTest("./dist", 0),
-    },
-    changes: {
-      "edit a source and its test": (n) => ({ "index.js": script(n), ...scriptTest("./dist", n) }),
-      "edit only a source": (n) => ({ "index.js": script(n) }),
-      "rename the script": () => ({
-        "package.json": topManifest({ postinstall: "mkdir -p dist && cp index.js dist" }),
-      }),
     },
   },
   "npm with a member that keeps build state": {
