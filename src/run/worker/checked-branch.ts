@@ -66,7 +66,7 @@ export async function checkedBranch(
   if (await isOtherProject(context, clone, found)) return found;
   if (await hasSettings(context, clone, found)) return found;
   // Before its first ticket, only a clone finds a branch whose settings were pushed with git. The jobs' clones do too.
-  const { queue } = await openSession(followingSettings<Context>(Object.create(context)), {
+  const { queue } = await openSession(followingSettings(context), {
     cached: true,
   });
   const { branchName } = queue.names;

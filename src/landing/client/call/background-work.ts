@@ -26,7 +26,7 @@ export function startBackgroundWork(
 }
 
 /** Call it before the origin is closed. */
-export async function finishBackgroundWork({ signal }: Context): Promise<void> {
+export async function finishBackgroundWork({ signal }: Pick<Context, "signal">): Promise<void> {
   const work = running.get(signal);
   if (work === undefined) return;
   const stop = (): void => work.stop.abort(new AgentqError("interrupted", "the call has ended"));

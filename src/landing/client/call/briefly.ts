@@ -2,6 +2,7 @@
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import type { Call } from "./options.ts";
+import { derive } from "./context.ts";
 
 /** The limit is counted in ticks. Few of them pass while the process computes, so it is mostly one on waiting. */
 const TICK_MS = 100;
@@ -22,9 +23,7 @@ export async function briefly<Document, T>(
   const signal = AbortSignal.any([context.signal, late.signal]);
   abortWhenLate().catch(() => {});
   try {
-    return await work(
-      Object.create(context, { signal: { value: signal }, progress: { value: SILENT } }),
-    );
+    return await work(derive(context, { signal, progress: SILENT }));
   } catch (error) {
     if (context.signal.aborted || !isAgentqError(error) && !late.signal.aborted) throw error;
     return null;

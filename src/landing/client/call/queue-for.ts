@@ -9,7 +9,7 @@ import { type About, readClaims } from "../../clone/inventory/claims.ts";
 import { type Given, type Target, targetOf } from "../../clone/inventory/target.ts";
 import { hasSwitchJournal } from "../../clone/working-copy/switch/notes.ts";
 import { assertBranchIsClear, ownBranches, whichBranch } from "./branch.ts";
-import { type Context, onBranch } from "./context.ts";
+import { type Context, derive, onBranch } from "./context.ts";
 import { configuredBranch, usualBranch, viewOf } from "./inventory.ts";
 import { assertNumberStands } from "./lost-number.ts";
 import { unlessFailed } from "./optional.ts";
@@ -81,9 +81,9 @@ export async function queueFor<Document>(
 
 /** The branches that a submit of HEAD without `--branch` would ask about. Empty if it would not ask, or if that is unknown. */
 export async function branchesInDoubt(context: Context): Promise<readonly string[]> {
-  const quiet: Call<unknown> = Object.create(context, {
-    namesBranch: { value: false },
-    progress: { value: { ...context.progress, line() {} } },
+  const quiet = derive(context as Call<unknown>, {
+    namesBranch: false,
+    progress: { ...context.progress, line() {} },
   });
   const isNamed = (context as Call<unknown>).namesBranch;
   const unnamed = isNamed ? onBranch(quiet, configuredBranch(context.repository())) : quiet;

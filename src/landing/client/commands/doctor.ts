@@ -1,6 +1,6 @@
 /** `doctor`: checks this machine, the clone and the origin, and says how to fix each problem. */
 import * as z from "zod/mini";
-import { AgentqError } from "../../../errors.ts";
+import { AgentqError, orElse } from "../../../errors.ts";
 import type { Origin } from "../../../git/types.ts";
 import { agentHookCheck } from "../../setup/doctor/agent-hook.ts";
 import type { Check } from "../../setup/doctor/check.ts";
@@ -17,10 +17,12 @@ import {
   type Context,
   type FoundClone,
   openReportingOrigin,
+  type OriginUse,
 } from "../call/context.ts";
 import { livenessOf } from "../call/lander-setup.ts";
 import { type Call, callback, flag } from "../call/options.ts";
 import { privateRepositoryPath, reaches, remoteForHints } from "../call/session.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 
 /**
  * Checks the origin. The clone is used only if it is intact (`whole`), so that its damage does not fail these checks.
@@ -40,7 +42,6 @@ async function originChecks(
     );
   }
   const clone = whole ? found.repository : null;
-  if (clone?.shallow.size === 0) context.needsTip = "in-clone";
   let origin: Origin | undefined;
   const open = async () =>
     origin = whole || found.config === null && found.problem === null
@@ -100,6 +101,12 @@ export const OPTIONS = z.object({
   /** Adds the caller's own checks, such as those of the CLI's settings. */
   moreChecks: callback<(clone: FoundClone) => Check[]>(),
 });
+
+export function originUse(_: unknown, clone: () => Repository | null): OriginUse {
+  // The checks report a clone that cannot be read.
+  const isFull = orElse(false, () => clone()?.shallow.size === 0);
+  return { needsTip: isFull ? "in-clone" : undefined };
+}
 
 export async function run(
   context: Call<DoctorDocument>,

@@ -7,7 +7,7 @@ import { documentOfResult } from "../../reports/documents/documents.ts";
 import { type LandEnd, landQueue } from "../../lander/loop/land-queue.ts";
 import { openOutbox } from "../../clone/outbox/submissions.ts";
 import type { FlushDocument, ResultDocument } from "../../reports/documents/schemas.ts";
-import { type Context, toAgentqError } from "../call/context.ts";
+import { type Context, type OriginUse, toAgentqError } from "../call/context.ts";
 import { landerOptionsOf } from "../call/lander-setup.ts";
 import { type Call, callback, flag, integer, landerOptions, text } from "../call/options.ts";
 import { deliverOutbox } from "../submission/deliver/saved.ts";
@@ -22,6 +22,7 @@ import { assertNotRewound } from "../submission/admit/rewound.ts";
 import { requeueReady } from "../submission/sharing/ready.ts";
 import { withStepOfNew } from "../submission/conclude/step.ts";
 import { describeProcess } from "../../queue/chain/process-name.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
 
 export const OPTIONS = z.object({
   ...landerOptions.shape,
@@ -36,15 +37,24 @@ export const OPTIONS = z.object({
 /** With `watch`, only this many of the newest results are returned. `onResult` receives all. */
 const MAX_WATCHED = 1000;
 
+export function originUse(
+  { watch }: z.output<typeof OPTIONS>,
+  clone: () => Repository | null,
+): OriginUse {
+  // In a full clone, only the lander fetches the tip, because it also records a shallow origin's boundary.
+  const isFull = clone()?.shallow.size === 0;
+  return {
+    rateLimitWaitMs: watch ? Infinity : 3_600_000,
+    needsTip: isFull ? undefined : "for-lander",
+  };
+}
+
 export async function run(
   context: Call<ResultDocument | FlushDocument>,
   options: z.output<typeof OPTIONS>,
 ): Promise<ResultDocument[]> {
-  context.rateLimitWaitMs = options.watch ? Infinity : 3_600_000;
   const submissions = await outboxOrNull(context);
   const listed = await submissions?.list({ undelivered: true });
-  // In a full clone, only the lander fetches the tip, because it also records a shallow origin's boundary.
-  if (context.repositoryOrNull()?.shallow.size !== 0) context.needsTip = "for-lander";
   const session = await openSession(context);
   if (session.snapshot.unacked === 0) await assertNotRewound(context, session);
   const { snapshot, failed } = submissions

@@ -11,6 +11,7 @@ import { type Call, callback, flag, integer, text } from "../call/options.ts";
 import type { DefaultBranch } from "../../queue/chain/default-branch.ts";
 import { guessedBranch } from "../call/session.ts";
 import { withKnownRefusals } from "./tasks/known-refusals.ts";
+import type { OriginUse } from "../call/context.ts";
 
 /**
  * Builds a method that passes its document's warnings to `onProgress` and the document to `onResult`.
@@ -20,6 +21,7 @@ function method<Schema extends z.ZodMiniObject, Document extends { warnings: str
   OPTIONS: Schema,
   subjectOf: (options: z.output<Schema>) => Subject | null,
   body: (context: Call<unknown>, options: z.output<Schema>) => Promise<Document>,
+  originUse: (options: z.output<Schema>) => OriginUse = () => ({}),
 ) {
   function run(context: Call<Document>, options: z.output<Schema>): Promise<Document> {
     const subject = subjectOf(options);
@@ -32,13 +34,12 @@ function method<Schema extends z.ZodMiniObject, Document extends { warnings: str
     await context.report(document);
     return document;
   }
-  return { OPTIONS, run };
+  return { OPTIONS, originUse, run };
 }
 
 /** Selects the branch as `submit` does, so that a clone never catches up with one that it would not land on. */
 function upstreamOptions(context: Call<unknown>): UpstreamOptions {
   const { remote, branch, namespace, signal, progress } = context;
-  context.needsTip = "in-clone";
   async function checkBranch(chosen: string, defaultBranch: DefaultBranch): Promise<void> {
     const { queueNames } = await import("../../queue/chain/names.ts");
     const { assertBranchIsClear } = await import("../call/branch.ts");
@@ -94,6 +95,7 @@ export const diff = method(
     const options = { ...upstreamOptions(context), onProgress: undefined, onPatch, onCommits };
     return withKnownRefusals(context, await diffOutgoing(repository(), await origin(), options));
   },
+  ({ outgoing }) => ({ needsTip: outgoing ? "in-clone" : undefined }),
 );
 
 export const commit = method(
@@ -153,4 +155,5 @@ export const sync = method(
     const { afterSync } = await import("./tasks/around.ts");
     return await afterSync(context, document, named);
   },
+  () => ({ needsTip: "in-clone" }),
 );

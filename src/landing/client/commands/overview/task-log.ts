@@ -1,7 +1,7 @@
 /** `log --tasks`: one document for each task, or one for each change of a task. */
 import * as z from "zod/mini";
 import { AgentqError } from "../../../../errors.ts";
-import type { Context } from "../../call/context.ts";
+import type { Context, OriginUse } from "../../call/context.ts";
 import { type Call, flag, integer, seconds, text } from "../../call/options.ts";
 import { openSession } from "../../call/session.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
@@ -35,12 +35,16 @@ const isOpen = ({ state, needs }: TaskStatusDocument): boolean =>
 const oldestFirst = (documents: TaskStatusDocument[]): TaskStatusDocument[] =>
   documents.sort((a, b) => a.ticket - b.ticket);
 
+export const originUse = ({ follow }: Options): OriginUse => ({
+  onlyReads: true,
+  rateLimitWaitMs: follow ? Infinity : 0,
+});
+
 /** @throws `usage` */
 export async function run(
   context: Call<TaskStatusDocument>,
   options: Options,
 ): Promise<TaskStatusDocument[]> {
-  context.onlyReads = true;
   const { number = Infinity, since, open, follow } = options;
   const time = since === undefined ? undefined : startOfPeriod(since);
   if (follow && open) {
@@ -48,7 +52,6 @@ export async function run(
       hint: "--follow --since 0s starts with the open tasks.",
     });
   }
-  if (follow) context.rateLimitWaitMs = Infinity;
   const session = await openSession(context, { cached: true });
   const { next } = session.snapshot;
   const from = Math.max(0, next - number);

@@ -4,7 +4,13 @@ import { shellWord } from "../../../../advice/shell-word.ts";
 import { spell, withCallerFlags } from "../../../../advice/spell.ts";
 import { AgentqError } from "../../../../errors.ts";
 import { queueFlagsOf } from "../../call/caller.ts";
-import { type Context, createContext, followingSettings } from "../../call/context.ts";
+import {
+  type Context,
+  createContext,
+  derive,
+  followingSettings,
+  type OriginUse,
+} from "../../call/context.ts";
 import { lostNumber } from "../../call/lost-number.ts";
 import { type Call, integer, text } from "../../call/options.ts";
 import { printableRemote, worktreeName } from "../../call/session.ts";
@@ -66,7 +72,11 @@ export const queueKey = ({ remote, namespace, branch }: QueueAddress): string =>
   JSON.stringify([remote, namespace, branch]);
 
 /** The same call on another queue, with its own connection to the origin. */
-export function callOn<Document>(context: Call<Document>, queue: QueueAddress): Call<Document> {
+export function callOn<Document>(
+  context: Call<Document>,
+  queue: QueueAddress,
+  use: OriginUse = {},
+): Call<Document> {
   // A record has no credentials, and its remote may have been renamed.
   const isGone = !/[/:]|^\./.test(queue.remote) &&
     !context.repository().config.subsections("remote").includes(queue.remote);
@@ -82,11 +92,12 @@ export function callOn<Document>(context: Call<Document>, queue: QueueAddress): 
     state: context.isDefaultState ? undefined : context.stateDirectory,
   };
   const clone = Object.assign(() => context.repository(), { problem: () => null, close() {} });
-  const inner = followingSettings(createContext(settings, clone, context.signal, context.progress));
+  const { signal, progress, silenceLimit } = context;
+  const inner = createContext(settings, clone, signal, progress, { silenceLimit, ...use });
   context.defer(inner.close);
-  const { given, report, aside, updateTasks, deliveryLimit, silenceLimit } = context;
-  const shared = { given, report, aside, updateTasks, deliveryLimit, silenceLimit };
-  return Object.assign(inner, shared, { namesBranch: true });
+  const { given, report, aside, updateTasks, warnings, deliveryLimit } = context;
+  const shared = { given, report, aside, updateTasks, warnings, deliveryLimit };
+  return derive(followingSettings(inner), { ...shared, namesBranch: true });
 }
 
 /** Runs `work` so that its hints name the call's queue. The default branch is named only in a clone that uses others too. */
@@ -101,8 +112,9 @@ export function inQueueOf<Document, T>(
   context: Call<Document>,
   queue: QueueAddress,
   work: (call: Call<Document>) => T,
+  use?: OriginUse,
 ): T {
-  const call = callOn(context, queue);
+  const call = callOn(context, queue, use);
   return withQueueFlags(call, () => work(call));
 }
 
@@ -110,6 +122,7 @@ export function inQueueOf<Document, T>(
 export function onTicketOf<Document, T>(
   context: Call<Document>,
   name: string,
+  use: OriginUse,
   work: (call: Call<Document>, ticket: number) => T,
 ): T {
   const task = findTask(context, name);
@@ -118,7 +131,7 @@ export function onTicketOf<Document, T>(
     .findLast((one) => isInQueue(one, task));
   // Two tasks have one number only if the queue was wiped between them.
   if (heir?.name !== task.name) throw lostNumber(task, ticket!);
-  if (ticket !== null) return inQueueOf(context, task, (call) => work(call, ticket));
+  if (ticket !== null) return inQueueOf(context, task, (call) => work(call, ticket), use);
   throw new AgentqError("ticket-unknown", `${describeTask(task)} has no ticket yet`, {
     hint: `To queue it, run ${spell("wait", ANY_BRANCH)}`,
   });

@@ -13,12 +13,16 @@ import { unseenRefusals } from "./reminders.ts";
 import type { TaskDocument } from "./schemas.ts";
 import { endRepairs } from "./withdraw.ts";
 import { fetchTip, moveTo, openWorktree } from "./worktree.ts";
+import type { OriginUse } from "../../call/context.ts";
 
 export const OPTIONS = z.object({});
 
+export const COLLECTS_WARNINGS = true;
+
+export const originUse = (): OriginUse => ({ needsTip: "in-clone" });
+
 export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
   return reporting(context, async () => {
-    context.needsTip = "in-clone";
     const { branch, usual, tip } = await fetchTip(context, context.branch);
     await assertSettingsAgree(context, await context.origin(), usual);
     const worktree = await openWorktree(context);

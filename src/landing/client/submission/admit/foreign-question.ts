@@ -10,7 +10,7 @@ import { isInQueue } from "../../../clone/tasks/task.ts";
 import { lastSeenTip } from "../../../clone/working-copy/switch/lines.ts";
 import { shortIds } from "../../../integrate/earlier-work.ts";
 import { summaryOf } from "../../../integrate/provenance/commits.ts";
-import type { Context } from "../../call/context.ts";
+import { derive } from "../../call/context.ts";
 import { tasksOf } from "../../call/tasks.ts";
 import { type Answer, type Answers, answersFor } from "./answers.ts";
 import { findForeign } from "./foreign-commits.ts";
@@ -93,7 +93,7 @@ export async function withNextQuestion(
   upstream: string,
 ): Promise<AgentqError> {
   const branch = asked.place.branch!;
-  const context: Context = Object.create(asked.context, { branch: { value: branch } });
+  const context = derive(asked.context, { branch });
   const admission = { ...asked, context };
   const below = tasksOf(context).list().filter((task) => isInQueue(task, asked.place))
     .flatMap(({ tickets }) => tickets)

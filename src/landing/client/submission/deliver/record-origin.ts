@@ -12,6 +12,7 @@ import { isOwn, isSameOrigin } from "../../../clone/outbox/matching.ts";
 import type { SubmissionRecord } from "../../../clone/outbox/submissions.ts";
 import {
   type Context,
+  derive,
   openReportingOrigin,
   originUrlOrNull,
   stateFlags,
@@ -98,10 +99,13 @@ async function inSession<T>(
   connected: Origin,
   work: (session: LandingSession) => Promise<T>,
 ): Promise<T> {
-  const submitter: Context = Object.assign(
-    Object.create(context, { branch: { value: branch } }),
-    { remote, namespace, repositoryOrNull: () => clone, needsTip: "in-clone" },
-  );
+  const submitter = derive(context, {
+    branch,
+    remote,
+    namespace,
+    repositoryOrNull: () => clone,
+    needsTip: "in-clone",
+  });
   const origin = withDefaultBranch(submitter, connected);
   try {
     const opened = await openQueue(origin, { namespace, branch, signal: context.signal });

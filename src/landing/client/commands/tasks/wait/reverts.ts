@@ -20,6 +20,7 @@ import type { Survey } from "../survey.ts";
 import { msLeft, type WaitState } from "./observe.ts";
 import { findRemoval } from "./removed.ts";
 import { outageOf } from "./silence.ts";
+import { derive } from "../../../call/context.ts";
 
 /** A `wait` with nothing else to do must not hang on an origin that does not answer. */
 const CONNECT_MS = { least: 2000, most: 30_000 } as const;
@@ -80,12 +81,13 @@ async function connect(
   const limit = Math.min(Math.max(ms, CONNECT_MS.least), CONNECT_MS.most);
   const timer = setTimeout(() => late.abort(), limit);
   const signal = AbortSignal.any([context.signal, late.signal]);
-  const call = callOn<unknown>(Object.create(context, { signal: { value: signal } }), task);
-  call.onlyReads = true;
   const outage = outageOf(context, task.url);
   let isOpen = false;
-  call.silenceLimit = (silentMs) =>
-    isOpen ? context.silenceLimit!(silentMs) : silentMs >= outage.patienceMs;
+  const call = callOn(derive(context, { signal }), task, {
+    onlyReads: true,
+    silenceLimit: (silentMs) =>
+      isOpen ? context.silenceLimit!(silentMs) : silentMs >= outage.patienceMs,
+  });
   try {
     const session = await openSession(call, { cached: true });
     isOpen = true;
