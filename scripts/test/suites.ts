@@ -50,7 +50,6 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   // These need services, packaging or earlier releases.
   "e2e/package/": "rest",
-  "e2e/stacks/upgrade.": "rest",
   "released/": "rest",
   "services/": "rest",
 

@@ -4,7 +4,7 @@
  */
 import { spawnSync } from "node:child_process";
 import { tempDir } from "./git.ts";
-import { RELEASED_COMMITS } from "./release-commits.ts";
+import { LAST_RELEASE } from "./release-commits.ts";
 
 const MOUNT = 'mount -t tmpfs none "$0" && umount "$0"';
 
@@ -22,8 +22,8 @@ const GROUPS = {
     probe: `test -w /dev/fuse && test -w "$(losetup -f)" && ${MOUNT}`,
   },
   history: {
-    reason: "this checkout lacks the commits of the released versions",
-    probe: `git cat-file -e ${RELEASED_COMMITS["0.1.0"]}:package.json`,
+    reason: "this checkout lacks the commit of the last release",
+    probe: `git cat-file -e ${LAST_RELEASE.commit}:package.json`,
   },
 };
 

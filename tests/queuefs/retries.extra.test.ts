@@ -1,4 +1,4 @@
-/** Messages that wait for a retry, the removal of waiting messages, and what 0.16 makes of them. */
+/** Messages that wait for a retry, the removal of waiting messages, and what the last release makes of them. */
 import assert from "node:assert/strict";
 import { spawnSync } from "node:child_process";
 import { describe, test } from "node:test";
@@ -101,9 +101,9 @@ for (const kind of ["memory", "store", "sqlite", "redis"]) {
 
     if (kind === "memory") return;
 
-    test("0.16 waits for a retry, and can run it when it is due", async () => {
+    test("the last release waits for a retry, and can run it when it is due", async () => {
       const { backend, retry, allDue, command } = await open(kind);
-      const old = (...args) => command([releasedBinary("0.16.0")], ...args);
+      const old = (...args) => command([releasedBinary()], ...args);
       await retry("a", HOUR);
       assert.equal(old("recover", "q").status, 0);
       assert.equal(old("wait", "q", "--timeout", "0.01").status, 3);
@@ -116,10 +116,10 @@ for (const kind of ["memory", "store", "sqlite", "redis"]) {
       assert.deepEqual(await backend.messages("q"), []);
     });
 
-    test("an enqueue by 0.16 replaces a retry", async () => {
+    test("an enqueue by the last release replaces a retry", async () => {
       const { backend, take, retry, command } = await open(kind);
       await retry("a", HOUR);
-      command([releasedBinary("0.16.0")], "enqueue", "q", "new", "--id", "a");
+      command([releasedBinary()], "enqueue", "q", "new", "--id", "a");
       assert.equal((await backend.peek("q")).text(), "new");
       const taken = await take();
       assert.deepEqual([texts(taken), taken[0].attempts], [["new"], 0]);

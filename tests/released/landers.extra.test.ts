@@ -1,14 +1,13 @@
-/** 0.19.0 and this version in one queue. */
+/** The last release and this version in one queue. */
 import assert from "node:assert/strict";
 import { installingProject } from "../e2e/checks/installing.ts";
 import { agentCommit, makeAgent, run, runJson } from "../e2e/harness/agent.ts";
-import { results } from "../e2e/harness/chains.ts";
-import { makeOrigin, pushOutside } from "../e2e/harness/origin.ts";
+import { makeOrigin } from "../e2e/harness/origin.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
 import { git } from "../helpers/git.ts";
 import { releasedBinary } from "../helpers/released.ts";
 
-const released = () => ({ binary: releasedBinary("0.19.0") });
+const released = () => ({ binary: releasedBinary() });
 
 function fleet(verify, contents) {
   const settings = { requires: "0.15", verify, parallel: 4, batch: 8, method: "squash" };
@@ -18,7 +17,7 @@ function fleet(verify, contents) {
   return { origin, agents };
 }
 
-scenario("0.19.0 and this version land in one parallel queue", async () => {
+scenario("the last release and this version land in one parallel queue", async () => {
   const { agents } = fleet("! grep -qs bad change-*", ["good", "good", "bad", "good"]);
   const old = released();
   const done = await Promise.all(
@@ -27,7 +26,7 @@ scenario("0.19.0 and this version land in one parallel queue", async () => {
   assert.deepEqual(done.map(({ status }) => status), [0, 0, 1, 0]);
 });
 
-scenario("0.19.0 and this version finish each other's tasks", async () => {
+scenario("the last release and this version finish each other's tasks", async () => {
   const origin = makeOrigin();
   const [a, b] = [makeAgent(origin), makeAgent(origin)];
   const old = released();
@@ -48,7 +47,7 @@ scenario("0.19.0 and this version finish each other's tasks", async () => {
   }
 });
 
-scenario("0.19.0 and this version land each other's tickets", async () => {
+scenario("the last release and this version land each other's tickets", async () => {
   const settings = { requires: "0.15", verify: ["! grep -qs bad change-*"], method: "squash" };
   const origin = makeOrigin({ files: { "agentq.json": JSON.stringify(settings) } });
   const old = released();
@@ -65,7 +64,7 @@ scenario("0.19.0 and this version land each other's tickets", async () => {
   assert.deepEqual(files, ["agentq.json", "change-new-good", "change-old-good"]);
 });
 
-scenario("0.19.0 and this version finish each other's jobs in the origin", async () => {
+scenario("the last release and this version finish each other's jobs in the origin", async () => {
   const origin = makeOrigin();
   const agent = makeAgent(origin);
   const old = released();
@@ -82,7 +81,7 @@ scenario("0.19.0 and this version finish each other's jobs in the origin", async
   assert.deepEqual([pending, processing], [0, 0]);
 });
 
-scenario("0.19.0 and this version use each other's installation", async () => {
+scenario("the last release and this version use each other's installation", async () => {
   const project = installingProject({ settings: { requires: "0.15" } });
   const agent = project.clone();
   const old = released();
@@ -94,22 +93,3 @@ scenario("0.19.0 and this version use each other's installation", async () => {
   }
   assert.deepEqual(counts, [1, 1, 2, 2]);
 });
-
-scenario(
-  "where 0.20 is required, 0.19.0 queues and reads results but lands nothing",
-  async () => {
-    const { origin, agents: [a, b] } = fleet([{ run: "true" }], ["old", "new"]);
-    const old = released();
-    pushOutside(origin, {
-      "agentq.json": JSON.stringify({ requires: "0.20", verify: [{ run: "true" }] }),
-    });
-    await runJson(a, ["submit", "--no-wait"], 0, old);
-    assert.match(
-      (await runJson(a, ["land"], 2, old)).error.message,
-      /requires agentq 0\.20/,
-    );
-    assert.deepEqual(results(origin), []);
-    await runJson(b, ["submit"]);
-    assert.equal((await runJson(a, ["wait", "0"], 0, old)).outcome, "landed");
-  },
-);

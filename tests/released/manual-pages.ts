@@ -1,10 +1,10 @@
-/** Reads the manual of a release from git history. */
+/** Reads the manual of the last release from git history. */
 import { readdirSync, readFileSync } from "node:fs";
 import { join } from "node:path";
 import { releasedFiles } from "../helpers/released.ts";
 
-export function pagesOf(version): Map<string, string> {
-  const root = releasedFiles(version, ["README.md", "docs"]);
+export function pagesOf(): Map<string, string> {
+  const root = releasedFiles(["README.md", "docs"]);
   // The surface test covers the generated command reference.
   const docs = readdirSync(join(root, "docs"), { recursive: true }).filter((name) =>
     /(?<!\bcli)\.md$/.test(name)
@@ -14,8 +14,8 @@ export function pagesOf(version): Map<string, string> {
 }
 
 /** The code blocks in a language. */
-export function blocksOf(version, language: string): string[] {
-  const blocks = [...pagesOf(version).values()]
+export function blocksOf(language: string): string[] {
+  const blocks = [...pagesOf().values()]
     .flatMap((page) => [...page.matchAll(/^```(\w*)\n([^]*?)\n```$/gm)])
     .filter(([, label]) => label === language);
   return blocks.map(([, , text]) => text);

@@ -1,4 +1,4 @@
-/** The settings and programs in the manual of 0.19.0, read from git history, work with this version. */
+/** The settings and programs in the manual of the last release, read from git history, work with this version. */
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { writeFileSync } from "node:fs";
@@ -11,7 +11,7 @@ import { exampleWorld } from "./manual-world.ts";
 const library = join(import.meta.dirname, "../../mod.ts");
 
 test("the examples of agentq.json are valid", () => {
-  const blocks = blocksOf("0.19.0", "json").filter((block) => !/mcpServers|"schema"/.test(block));
+  const blocks = blocksOf("json").filter((block) => !/mcpServers|"schema"/.test(block));
   assert.ok(blocks.length >= 3);
   // Some blocks show one setting without the braces.
   for (const block of blocks) {
@@ -20,7 +20,7 @@ test("the examples of agentq.json are valid", () => {
 });
 
 test("the programs run", { timeout: 280_000 }, () => {
-  const blocks = blocksOf("0.19.0", "ts");
+  const blocks = blocksOf("ts");
   assert.equal(blocks.length, 3);
   for (const block of blocks) {
     const world = exampleWorld();

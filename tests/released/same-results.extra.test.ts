@@ -1,5 +1,5 @@
 /**
- * With the settings that 0.19.0 writes, each script of its manual runs once on that release
+ * With the settings that the last release writes, each script of its manual runs once on that release
  * and once on this version. Every command must keep its exit code, its outcome and its JSON fields.
  */
 import assert from "node:assert/strict";
@@ -14,7 +14,6 @@ import { sample, size } from "../helpers/size.ts";
 import { blocksOf, pagesOf } from "./manual-pages.ts";
 import { exampleWorld, HANDLER, NOT_RUN, SETUPS } from "./manual-world.ts";
 
-const RELEASE = "0.19.0";
 const LIMIT = { timeout: size(280_000, 3_600_000) };
 const INIT = "cd ../ada && agentq init && agentq submit -m Init && cd ../ben && agentq sync";
 const NO_BAD_FILES =
@@ -51,7 +50,7 @@ const OWN_SETUPS = [
 function recorder(program) {
   const path = join(tempDir(), "agentq");
   const script = `#!/bin/sh
-    [ "$1" = init ] && exec "${releasedBinary(RELEASE)}" "$@"
+    [ "$1" = init ] && exec "${releasedBinary()}" "$@"
     printf '\\0%s\\n' "$1" >> "${path}.log"
     case "$*" in *" -- "* | *--prometheus* | *--json*) ;; *) set -- "$@" --json ;; esac
     "${resolve(program)}" "$@" >> "${path}.log"
@@ -82,19 +81,16 @@ function play(program, setup, stepsIn) {
   });
 }
 
-/** The changelog lists this as a break. */
-const REMOVED = /^\d+ scrub \.command$/;
-
 function assertSameResults(setup, stepsIn) {
-  const before = play(releasedBinary(RELEASE), setup, stepsIn);
+  const before = play(releasedBinary(), setup, stepsIn);
   const now = new Set(play(sequentialProgram(), setup, stepsIn));
   assert.ok(before.some((fact) => fact.endsWith(".outcome=landed")));
-  assert.deepEqual(before.filter((fact) => !now.has(fact) && !REMOVED.test(fact)), []);
+  assert.deepEqual(before.filter((fact) => !now.has(fact)), []);
 }
 
 /** The whole sessions that the manual shows, each with the commands that precede it. */
 function tours() {
-  const pages = pagesOf(RELEASE);
+  const pages = pagesOf();
   const tour = (page: string, setup = "true") => ({ page, setup, steps: stepsOf(pages.get(page)) });
   const part = (page: string, side: "above" | "below", heading: string, setup: string) => ({
     page: `${page}, ${side} "${heading}"`,
@@ -133,9 +129,7 @@ for (const { page, setup, steps } of sample(tours(), 3)) {
 }
 
 test("the shell examples", LIMIT, () => {
-  const blocks = blocksOf(RELEASE, "sh").filter((block) =>
-    COMPARED.test(block) && !NOT_RUN.test(block)
-  );
+  const blocks = blocksOf("sh").filter((block) => COMPARED.test(block) && !NOT_RUN.test(block));
   assert.ok(blocks.length > 0);
   const failures = sample([...new Set(blocks)], 5).flatMap((block) => {
     try {

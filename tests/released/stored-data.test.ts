@@ -11,6 +11,7 @@ import {
   readCheckpoint,
 } from "../../src/landing/clone/tasks/ledger/checkpoint.ts";
 import { binary, runJson } from "../e2e/harness/agent.ts";
+import { holds } from "../e2e/secrets/world.ts";
 import { commit, git } from "../helpers/git.ts";
 import { size } from "../helpers/size.ts";
 import { github } from "../hosts/fake-github.ts";
@@ -179,6 +180,16 @@ since("0.3.0")("early result: it stands, and the ticket before it lands on top",
   assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "b.txt"]);
 });
 
+test("0.2.0 result over an early one: the landing stands", LIMIT, () => {
+  const { dir, json, documents } = unpack("0.2.0/overwritten");
+  const remote = ["--remote", "/mnt/origin.git"];
+  const landed = git(join(dir, "origin.git"), "rev-parse", "main");
+
+  assert.equal(json(["wait", "1", ...remote]).landed, landed);
+  const reasons = documents(["log", ...remote]).map(({ reason }) => reason);
+  assert.deepEqual(reasons, ["landed", "cancelled"]);
+});
+
 for (const name of ["removed", "purged"]) {
   since("0.4.0")(`${name} commits: they stay out, and the waiting ticket lands`, (version) => {
     const { dir, json, documents } = unpack(`${version}/${name}`);
@@ -237,6 +248,46 @@ since("0.5.0")("copies: the copy of a ticket that is cancelled later stays out",
   assert.deepEqual(filesOfMain(join(dir, "origin.git")), ["a.txt", "agentq.json"]);
 });
 
+test("0.5.0 refusals: one is asked about, and the discarded one does not come back", LIMIT, () => {
+  const { dir, run } = unpack("0.5.0/discarded");
+  const clone = join(dir, "clone");
+  renewRecords(join(dir, "state"));
+  commit(clone, "Next", { "next.txt": "next\n" });
+
+  const text = run(["submit"], { cwd: "clone", status: 1, from: "stderr" });
+  assert.match(String(text), /task 1 "Refused" was refused/);
+  assert.equal(git(clone, "for-each-ref", "--format=%(subject)", "refs/agentq-tasks"), "Refused");
+});
+
+test("0.5.0 stack: after a rebase, it is queued again with its flags", LIMIT, () => {
+  const { dir, json } = unpack("0.5.0/stack");
+  const [origin, clone] = [join(dir, "origin.git"), join(dir, "clone")];
+  renewRecords(join(dir, "state"));
+  git(clone, "config", "core.logAllRefUpdates", "true");
+  git(dir, "clone", "-q", origin, "other");
+  commit(join(dir, "other"), "Theirs", { "theirs.txt": "theirs\n" });
+  git(join(dir, "other"), "push", "-q");
+  git(clone, "pull", "-q", "--rebase", "../origin.git", "main");
+
+  assert.equal(json(["submit"], { cwd: "clone" }).ticket, 3);
+  assert.equal(git(origin, "log", "--format=%s", "main"), "Two\nTitled\nTheirs\nFirst");
+});
+
+test("0.16.0 outbox: a credential that it let through is stopped on delivery", LIMIT, () => {
+  const { dir, json, run } = unpack("0.16.0/unguarded");
+  const [origin, clone] = [join(dir, "origin.git"), { cwd: "clone" }];
+
+  assert.match(String(run(["land"], { ...clone, from: "stderr" })), /stays in the outbox.*\.env/s);
+  const { kept: [{ error }] } = json(["flush"], { ...clone, status: 2 });
+  assert.equal(error.code, "secret-found");
+  for (const hint of error.hint.match(/(?<=agentq )(?:flush|scrub).*/g)) {
+    run(hint.split(" "), clone);
+  }
+  json(["submit"], clone);
+  assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "work.txt"]);
+  assert.ok(!holds(origin, "PASSWORD=unguarded"));
+});
+
 const statesIn = ({ tasks }): string[] => tasks.map(({ name, state }) => `${name} ${state}`);
 
 since("0.6.0")("task records and draft: the stack is listed, and the draft returns", (version) => {
@@ -261,6 +312,17 @@ since("0.6.0")("reopened task: its repair lands the stack, and the draft returns
     assert.equal(readFileSync(join(dir, `clone/${name}.txt`), "utf8"), `${name}\n`);
     assert.ok(!filesOfMain(origin).includes(`${name}.txt`));
   }
+});
+
+test("0.6.0 tasks without `shared`: another clone lists them, and can take one", LIMIT, () => {
+  const { dir, json, run } = unpack("0.6.0/repair");
+  const identity = ["-c", "user.name=Ben", "-c", "user.email=ben@example.com"];
+  git(dir, "clone", "-q", ...identity, "origin.git", "other");
+  git(join(dir, "other"), "remote", "set-url", "origin", "/mnt/origin.git");
+
+  const { open } = json(["status"], { cwd: "other" });
+  assert.deepEqual(open.map(({ number, needs }) => `${number} ${needs}`), ["1 repair", "2 parent"]);
+  assert.match(String(run(["reopen", "--next"], { cwd: "other" })), /reopened task 1 "below"/);
 });
 
 since("0.6.0")("decisions: each one stands, and the open ticket can be approved", (version) => {

@@ -1,5 +1,5 @@
 /**
- * The commands, flags, error codes and JSON fields of 0.19.0 remain. Both sides are read from the reference pages and
+ * The commands, flags, error codes and JSON fields of the last release remain. Both sides are read from the reference pages and
  * schemas that scripts/docs.ts generates. Facts are worded so that a compatible change only adds some.
  */
 import assert from "node:assert/strict";
@@ -55,9 +55,6 @@ function jsonFields(root: string): string[] {
     .flatMap((name) => fieldFacts(JSON.parse(read(root, `schemas/${name}`)), name));
 }
 
-/** The changelog lists these as breaks. */
-const REMOVED = /^agentq\.(scrub-1\.json\.command|init-1\.json\.upgrade\.replacesInstall)\b/;
-
 for (
   const [subject, factsOf, atLeast] of [
     ["commands and flags", commandsAndFlags, 250],
@@ -65,11 +62,11 @@ for (
     ["JSON fields", jsonFields, 2000],
   ] as const
 ) {
-  test(`the ${subject} of 0.19.0 remain`, () => {
-    const released = factsOf(releasedFiles("0.19.0", ["docs"]));
+  test(`the ${subject} of the last release remain`, () => {
+    const released = factsOf(releasedFiles(["docs"]));
     const current = new Set(factsOf(join(import.meta.dirname, "../..")));
     assert.ok(released.length >= atLeast, `only ${released.length} were read`);
-    assert.deepEqual(released.filter((fact) => !current.has(fact) && !REMOVED.test(fact)), []);
+    assert.deepEqual(released.filter((fact) => !current.has(fact)), []);
   });
 }
 

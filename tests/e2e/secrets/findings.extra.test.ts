@@ -45,27 +45,33 @@ for (
 }
 
 for (const clone of CLONES) {
-  scenario(`a submit without findings makes no more requests than 0.16 (${clone})`, async () => {
-    const settings = { requires: "0.15", method: "squash", secrets: { guard: "refuse" } };
-    async function count(options) {
-      const { origin } = newWorld(settings, makeOrigin, FILTERS);
-      pushOutside(origin, { first: "1\n" });
-      const agent = makeAgent(origin, { clone: ["--no-local", ...clone] });
-      return await served(origin, agent, async ({ log }) => {
-        const counts = [];
-        for (const name of ["current", "behind"]) {
-          write(agent.dir, name, "work\n");
-          await runJson(agent, ["submit", "-m", name, "--no-wait"], 0, options);
-          counts.push(log.splice(0).length);
-          pushOutside(origin, { other: name });
-        }
-        return counts;
-      });
-    }
-    const before = await count({ binary: releasedBinary("0.16.0") });
-    const now = await count({});
-    assert.ok(now.every((requests, i) => requests <= before[i]), `${now}, but 0.16 made ${before}`);
-  });
+  scenario(
+    `a submit without findings makes no more requests than the last release (${clone})`,
+    async () => {
+      const settings = { requires: "0.15", method: "squash", secrets: { guard: "refuse" } };
+      async function count(options) {
+        const { origin } = newWorld(settings, makeOrigin, FILTERS);
+        pushOutside(origin, { first: "1\n" });
+        const agent = makeAgent(origin, { clone: ["--no-local", ...clone] });
+        return await served(origin, agent, async ({ log }) => {
+          const counts = [];
+          for (const name of ["current", "behind"]) {
+            write(agent.dir, name, "work\n");
+            await runJson(agent, ["submit", "-m", name, "--no-wait"], 0, options);
+            counts.push(log.splice(0).length);
+            pushOutside(origin, { other: name });
+          }
+          return counts;
+        });
+      }
+      const before = await count({ binary: releasedBinary() });
+      const now = await count({});
+      assert.ok(
+        now.every((requests, i) => requests <= before[i]),
+        `${now}, but the last release made ${before}`,
+      );
+    },
+  );
 }
 
 for (const by of ["a hook", "HTTP 413"]) {

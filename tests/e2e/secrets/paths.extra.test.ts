@@ -1,31 +1,13 @@
 /** The guard on the rarer paths by which a candidate leaves the machine. */
 import assert from "node:assert/strict";
-import { renameSync } from "node:fs";
 import { mcp } from "../../acceptance/callers.ts";
 import { dummy, TOKENS } from "../../helpers/dummy-secrets.ts";
 import { git, write } from "../../helpers/git.ts";
-import { releasedBinary } from "../../helpers/released.ts";
-import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
+import { agentCommit, makeAgent, runJson } from "../harness/agent.ts";
 import { pushOutside } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 import { overOne } from "../harness/transports.ts";
 import { collectGarbage, follow, holds, newWorld, refusal } from "./world.ts";
-
-scenario("a submission that 0.16 saved offline is guarded on delivery", async () => {
-  // The guard of 0.16 only warns by default.
-  const { origin, ada, files } = newWorld({ requires: "0.15" });
-  agentCommit(ada, { ".env": TOKENS.github, work: "w\n" });
-  renameSync(origin.dir, `${origin.dir}-away`);
-  await run(ada, ["submit", "--offline"], { binary: releasedBinary("0.16.0") });
-  renameSync(`${origin.dir}-away`, origin.dir);
-  assert.match((await run(ada, ["land"])).stderr, /stays in the outbox.*\.env/s);
-  const { kept: [{ error }] } = (await run(ada, ["flush", "--json"])).json;
-  assert.equal(error.code, "secret-found");
-  await follow(ada, error.hint.match(/agentq (?:flush|scrub).*/g).join(" && "));
-  await runJson(ada, ["submit"]);
-  assert.deepEqual(files(), ["work"]);
-  assert.ok(!holds(origin.dir, TOKENS.github));
-});
 
 scenario("what a generator adds to a resubmitted commit is guarded", async () => {
   const regenerate = [{ paths: ["list"], run: 'echo "$REGISTRY_TOKEN" > list' }];

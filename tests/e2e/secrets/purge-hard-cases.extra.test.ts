@@ -15,8 +15,8 @@ import { collectGarbage, follow, holds, newWorld } from "./world.ts";
 
 const PURGE = "agentq pause && agentq purge --apply && agentq resume";
 
-overOne("https", "0.16 reads a purged queue and lands on it", async (make) => {
-  const old = { binary: releasedBinary("0.16.0") };
+overOne("https", "the last release reads a purged queue and lands on it", async (make) => {
+  const old = { binary: releasedBinary() };
   const { origin, ada, ben, owner, clean, files } = await afterLeak({ requires: "0.15" }, make);
   const dee = makeAgent(origin);
   agentCommit(dee, { withdrawn: "w\n" });

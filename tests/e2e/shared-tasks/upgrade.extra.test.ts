@@ -1,26 +1,11 @@
-/** What version 0.16 has begun, and a queue that both versions use. */
+/** A queue and a clone that the last release and this version both use. */
 import assert from "node:assert/strict";
 import { releasedBinary } from "../../helpers/released.ts";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
-import { BROKEN_STACK, FIX, needsIn, requiring, SUBMIT } from "./steps.ts";
+import { BROKEN_STACK, FIX, requiring, SUBMIT } from "./steps.ts";
 
-const withOld = (script: string): string =>
-  script.replaceAll("agentq ", `${releasedBinary("0.16.0")} `);
-
-scenario(
-  "tasks without `shared`, a draft and a half-finished repair go on after an upgrade",
-  () =>
-    withWorld(async ({ ada, ben, titles }) => {
-      // With these settings, 0.16 stores tasks without `shared`, as the oldest releases did.
-      await ada(requiring("0.6"));
-      await ada(withOld(`${BROKEN_STACK}; agentq land; touch draft; agentq reopen t1; ${FIX}`));
-      assert.deepEqual(await needsIn(ben), ["0 repair", "1 parent"]);
-      assert.match(await ben("agentq reopen --next", 3), /with other agents/);
-      await ada(`${SUBMIT}; agentq submit -m Draft; agentq wait --all`);
-      assert.deepEqual(titles(), ["0.6", "One", "Two", "Draft"]);
-    }),
-);
+const withOld = (script: string): string => script.replaceAll("agentq ", `${releasedBinary()} `);
 
 scenario(
   "both versions share a queue and a clone that require 0.15",

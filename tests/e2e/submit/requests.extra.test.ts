@@ -46,15 +46,15 @@ async function requestsToEmptyQueue({ ada, ben, server }) {
   };
 }
 
-test("a submit to an empty queue makes no more requests than in 0.16", async () => {
-  const before = await withWorld(requestsToEmptyQueue, releasedBinary("0.16.0"));
+test("a submit to an empty queue makes no more requests than in the last release", async () => {
+  const before = await withWorld(requestsToEmptyQueue, releasedBinary());
   const now = await withWorld(requestsToEmptyQueue);
   const worse = Object.keys(now).filter((kind) => now[kind] > before[kind]);
   assert.deepEqual(worse, [], JSON.stringify({ before, now }));
 });
 
-test("an ordinary submit makes no more requests than in 0.16", async () => {
-  const before = await withWorld(requestsOf, releasedBinary("0.16.0"));
+test("an ordinary submit makes no more requests than in the last release", async () => {
+  const before = await withWorld(requestsOf, releasedBinary());
   const now = await withWorld(requestsOf);
   assert.deepEqual(Object.keys(now).filter((kind) => now[kind] > before[kind]), []);
 });

@@ -98,8 +98,8 @@ for (const site of ["lock.write", "state.rename"]) {
     assert.equal(error.code, "unlock-refused");
   });
 
-  test(`0.16 leaves a sandboxed owner its lock at ${site}`, SLOW, async () => {
-    const [root, binary] = [tempDir(), releasedBinary("0.16.0")];
+  test(`the last release leaves a sandboxed owner its lock at ${site}`, SLOW, async () => {
+    const [root, binary] = [tempDir(), releasedBinary()];
     const holder = await holdStore(root, site);
     const { error } = await runJson(place, ["store", "unlock", "--store", root], 2, { binary });
     assert.equal(error.code, "unlock-refused");
