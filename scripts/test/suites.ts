@@ -48,7 +48,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   "landing/lander/train/unchecked.": "fixed",
   "landing/queue/chain.": "fixed",
 
-  // These need services, packaging or earlier releases.
+  // These need services, packaging or the last release.
   "e2e/package/": "rest",
   "released/": "rest",
   "services/": "rest",
@@ -65,7 +65,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
 /** The end of `npm test` prints this. */
 export const LEFT_OUT =
-  "most end-to-end and git tests, slow fault matrices, and all that need root, earlier releases or programs such as sshd and Redis";
+  "most end-to-end and git tests, slow fault matrices, and all that need root, the last release or programs such as sshd and Redis";
 
 /** Such a file holds slow fault matrices, unusual set-ups or rare damage. It is never quick. */
 export const isExtra = (file: string): boolean => file.endsWith(".extra.test.ts");

@@ -69,7 +69,7 @@ for (const runtime of ["bun", "deno"]) {
     const { passed, failures, notRun } = await run(body, runtime);
     assert.deepEqual([passed, failures], [0, []]);
     assert.deepEqual(notRun, [
-      "history (this checkout lacks the commits of the released versions)",
+      "history (this checkout lacks the commit of the last release)",
     ]);
     assert.equal((await run(body, runtime, { allGroups: true })).failures.length, 1);
   });
