@@ -7,6 +7,7 @@ import { isAnothers } from "../../clone/tasks/numbers.ts";
 import { isOpen, lastTicket, type Task } from "../../clone/tasks/task.ts";
 import type { Context } from "./context.ts";
 import { tasksInQueue } from "./tasks.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 
 /** The number stands if the clone has had no such ticket, or has been given the number again. @throws `ticket-unknown` */
 export async function assertNumberStands(
@@ -32,7 +33,7 @@ export function lostNumber(task: Task, ticket: number): AgentqError {
         `To give it up, run ${byName("abandon")}`,
       ]
       : [],
-    ...landed ? [`Your task landed as commit ${landed.slice(0, 12)}.`] : [],
+    ...landed ? [`Your task landed as commit ${shortOid(landed)}.`] : [],
     `To see the other submission, run ${spell("show", ticket)}`,
     "Only if you mean that one, repeat this command in a fresh clone.",
   ].join("\n");

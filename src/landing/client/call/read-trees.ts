@@ -1,7 +1,7 @@
 /** Reads the files of a few commits with a full clone, a shallow one or none. It changes no clone. */
 import { AgentqError, isAgentqError } from "../../../errors.ts";
 import { peek } from "../../../git/history/shallow-fetch.ts";
-import { parseCommit } from "../../../git/objects/commit.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
 import type { ObjectReader, Oid, Origin } from "../../../git/types.ts";
 import type { Context } from "./context.ts";
 
@@ -23,7 +23,7 @@ export async function readingTrees<T>(
         details: { oids },
       });
     }
-    return work(objects, commits.map((oid) => parseCommit(objects.read(oid).data, oid).tree));
+    return work(objects, commits.map((oid) => treeOf(objects, oid)));
   }
   const [direct, clone] = [origin.objects(), context.repositoryOrNull()];
   for (const objects of [clone?.objects, direct]) {

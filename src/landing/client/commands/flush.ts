@@ -4,6 +4,7 @@ import { stateOf } from "../../clone/outbox/state.ts";
 import { unnotedTicket } from "../../clone/enqueue/find-ticket.ts";
 import { spell } from "../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../errors.ts";
+import { shortOid } from "../../../git/objects/oid.ts";
 import { originUrl } from "../../../git/transport/origin.ts";
 import { resolveRemote } from "../../../git/transport/remote.ts";
 import { queueNames } from "../../queue/chain/names.ts";
@@ -52,7 +53,7 @@ export async function run(
     try {
       if (!await isInScope(record)) {
         warn(
-          `${candidate.slice(0, 12)} stays in the outbox, because it is for another queue: ` +
+          `${shortOid(candidate)} stays in the outbox, because it is for another queue: ` +
             `${record.branch ?? "HEAD"} of ${record.url}, in ${record.namespace}`,
         );
         continue;
@@ -154,7 +155,7 @@ async function drop(
   const warnings = [...doubts, ...await warnOfDuplicates(context, submissions!, record)];
   (await dependentsOfDropped(context, submissions!, record)).forEach(warnInto(context, warnings));
   if (warnings.length > 0) document.warnings = warnings;
-  const commit = record.candidate.slice(0, 12);
+  const commit = shortOid(record.candidate);
   const summary = doubts.length > 0 ? `deleted the local record of ${commit}` : `dropped ${commit}`;
   await context.report(document, { summary });
   return document;
@@ -184,7 +185,7 @@ async function doubtAbout(
   });
   if (found) throw hasTicket(record, found.message.ticket);
   if (since === undefined) return null;
-  return `a push of ${candidate.slice(0, 12)} for ${branch} was not confirmed, and ${why}`;
+  return `a push of ${shortOid(candidate)} for ${branch} was not confirmed, and ${why}`;
 }
 
 function hasTicket({ submission, branch }: SubmissionRecord, ticket: number): AgentqError {
@@ -209,7 +210,7 @@ async function warnOfDuplicates(
   const others = (await submissions.list({ undelivered: true }))
     .filter((one) => mayBeSame(one, dropped));
   const warnings = others.map((one) =>
-    `${candidate.slice(0, 12)} is still in the outbox for ${
+    `${shortOid(candidate)} is still in the outbox for ${
       one.branch === null ? "the origin's HEAD" : one.branch
     }. To withdraw that too, run ${dropCommand(context, one)}`
   );

@@ -1,7 +1,7 @@
 /** Finds the commits that reached the branch without a ticket. They lie between one landing and the base of the next. */
 import { isAgentqError } from "../../../../errors.ts";
 import { type CommitReader, commitsBetween, isAncestor } from "../../../../git/history/history.ts";
-import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import { commitMessage, readCommit } from "../../../../git/objects/commit.ts";
 import { withCommits } from "../../../queue/chain/chain-commit.ts";
 import type { Context } from "../../call/context.ts";
 import { type LandingSession, repositoryWith } from "../../call/session.ts";
@@ -72,7 +72,7 @@ function list(objects: CommitReader, gaps: readonly Gap[]): Bypassed {
     .flatMap(({ after, upTo }) => commitsBetween(objects, after, upTo));
   const firstLine = (text: string) => text.slice(0, MAX_TEXT).split(/[\r\n]/)[0]!.toWellFormed();
   const commits = all.slice(0, MAX_LISTED).map((commit) => {
-    const parsed = parseCommit(objects.read(commit).data, commit);
+    const parsed = readCommit(objects, commit);
     return {
       commit,
       author: firstLine(authorName(parsed)),

@@ -2,7 +2,7 @@
 import { Buffer } from "node:buffer";
 import { spell } from "../../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
-import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import { commitMessage, readCommit } from "../../../../git/objects/commit.ts";
 import { resolveCommit } from "../../../../git/refs/revision.ts";
 import type { Oid } from "../../../../git/types.ts";
 import type { Context } from "../../call/context.ts";
@@ -48,7 +48,7 @@ export async function findCommit(
   }
   try {
     const commit = resolveCommit(repository, id);
-    const parsed = parseCommit(repository.objects.read(commit).data, commit);
+    const parsed = readCommit(repository.objects, commit);
     const result = recorded?.commit === commit ? recorded.result : null;
     return {
       commit,

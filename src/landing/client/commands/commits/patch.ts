@@ -1,7 +1,7 @@
 /** The change of a commit or a ticket, for `show --patch` and `approve`. */
 import { Buffer } from "node:buffer";
 import { expandTree } from "../../../../git/index/tree-leaves.ts";
-import { parseCommit } from "../../../../git/objects/commit.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { withLazyFetch } from "../../../../git/objects/lazy-fetch.ts";
 import { isEmptyTree } from "../../../../git/objects/object-format.ts";
 import type { Oid } from "../../../../git/types.ts";
@@ -36,7 +36,7 @@ export async function patchSince(
   const sides = await withLazyFetch(
     () => ({
       before: tree === null || isEmptyTree(tree) ? [] : expandTree(objects, tree).leaves,
-      after: expandTree(objects, parseCommit(objects.read(commit).data, commit).tree).leaves,
+      after: expandTree(objects, treeOf(objects, commit)).leaves,
     }),
     fetch,
   );

@@ -10,7 +10,7 @@ import {
   refuseCommittedHalf,
 } from "../../../../git/merge-state/in-progress-journal.ts";
 import { operationInProgress } from "../../../../git/merge-state/operation.ts";
-import { parseCommit } from "../../../../git/objects/commit.ts";
+import { readCommit } from "../../../../git/objects/commit.ts";
 import { promisorOf } from "../../../../git/objects/missing-blobs.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import { sparseMatcher } from "../../../../git/paths/sparse.ts";
@@ -66,7 +66,7 @@ function noClone(context: Context): Check {
 function cloneCheck(repository: Repository): Check {
   const { oid } = repository.head();
   // HEAD is what `submit` sends, so it must be readable.
-  if (oid !== null) readCommit(repository, oid);
+  if (oid !== null) readWithObjects(repository, oid);
   // Find damaged refs and packs now, so that a later fetch does not blame them on the branch.
   repository.refs.list("refs/remotes/", "refs/heads/");
   repository.objects.has("f".repeat(repository.objects.format.digits));
@@ -78,9 +78,9 @@ function cloneCheck(repository: Repository): Check {
 const READ_WHOLE = 1 << 20;
 
 /** Reads a commit and the objects that it adds. A power cut can leave the most recently written objects empty. */
-function readCommit(repository: Repository, oid: Oid): void {
+function readWithObjects(repository: Repository, oid: Oid): void {
   const { objects } = repository;
-  const { tree, parents } = parseCommit(objects.read(oid).data, oid);
+  const { tree, parents } = readCommit(objects, oid);
   if (promisorOf(repository)) return;
   objects.read(tree);
   if (parents.length === 0 || repository.shallow.has(oid)) return;

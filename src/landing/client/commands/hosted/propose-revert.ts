@@ -2,7 +2,7 @@
 import { commandName } from "../../../../advice/command.ts";
 import { spell } from "../../../../advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../../../errors.ts";
-import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import { commitMessage, readCommit } from "../../../../git/objects/commit.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { connectHost } from "../../../lander/hosts/connect.ts";
 import {
@@ -98,7 +98,7 @@ async function open(
   // If the branch exists, an earlier call has pushed it.
   const updates = [{ ref: branchRef(source), old: null, new: candidate }];
   await moveRefs(session, updates, signal, objects, [session.snapshot.tip!]);
-  const [subject] = commitMessage(parseCommit(objects.read(candidate).data, candidate)).split("\n");
+  const [subject] = commitMessage(readCommit(objects, candidate)).split("\n");
   const body = `${commandName("revert")} opened this pull request. When it is approved, ${
     commandName("submit")
   } --pr lands it.`;

@@ -1,5 +1,6 @@
 /** Queues the head of a labelled pull request. */
 import { isAgentqError } from "../../../../errors.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
@@ -82,7 +83,7 @@ export async function intake(route: Route, pull: PullRequest, seen: Seen): Promi
     since: seen.snapshot.queueHead,
     alongside: (ticket) => records.prepare(head, ticket),
   });
-  const commit = candidate.slice(0, 12);
+  const commit = shortOid(candidate);
   context.progress.line(`pull request ${pull.number} at ${commit} is ticket ${numberOf(entry)}`);
   return null;
 }

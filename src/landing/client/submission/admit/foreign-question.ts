@@ -17,6 +17,7 @@ import { findForeign } from "./foreign-commits.ts";
 import { areUnderReview, type Foreign, listed, MAX_NAMED, type Question } from "./foreign.ts";
 import { commandWithout } from "./set-aside.ts";
 import type { Admission } from "./types.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 
 interface Worded extends Answers {
   /** The commits that `setAside` leaves out. */
@@ -129,7 +130,7 @@ function word(admission: Admission, request: SubmitRequest, question: Question):
   // The answer leaves out exactly the commits that the question lists.
   const left = answers.recommended === "setAside" ? ofOriginHead : commits;
   const shown = left.slice(-MAX_NAMED).map(({ commit: { oid }, source }) =>
-    `${oid.slice(0, 12)} ${quoteTitle(summaryOf(clone.objects, oid).subject)} (${source})`
+    `${shortOid(oid)} ${quoteTitle(summaryOf(clone.objects, oid).subject)} (${source})`
   );
   if (left.length > MAX_NAMED) shown.push(`and ${left.length - MAX_NAMED} more`);
   const limit = about === "shared-branch" ? Infinity : undefined;

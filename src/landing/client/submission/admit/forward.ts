@@ -1,6 +1,7 @@
 /** A task never goes backwards: unless the agent names or amends it, no ticket takes its files to an earlier state. */
 import { spell } from "../../../../advice/spell.ts";
 import { AgentqError, orElse } from "../../../../errors.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../git/types.ts";
@@ -67,7 +68,7 @@ function wouldUndo(
     ? `${spell("sync", { setAside: shortIds(copies) })} && ${next}`
     : spell("reopen", ...wordsFor(task));
   const accept = isHeld(one)
-    ? spell("submit", flags, { replace: argumentFor(task) }, { candidate: endOf(one).slice(0, 12) })
+    ? spell("submit", flags, { replace: argumentFor(task) }, { candidate: shortOid(endOf(one)) })
     : spell("abandon", { keepAbove: true }, ...wordsFor(task));
   return new AgentqError(
     "earlier-work",

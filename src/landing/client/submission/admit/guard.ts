@@ -1,5 +1,6 @@
 /** Applies the guard of enqueue/guard.ts to a call. */
 import { AgentqError } from "../../../../errors.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 import { originUrl } from "../../../../git/transport/origin.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { landingsOf } from "../../../queue/chain/early.ts";
@@ -45,12 +46,13 @@ async function assertNotPurged(
   if (removedHead === undefined) return;
   const { readRemoved } = await import("../../../queue/chain/removed.ts");
   const { purged } = await readRemoved(queue.origin, removedHead, context.signal);
-  const found = commits.find((commit) => purged?.has(commit))?.slice(0, 12);
+  const found = commits.find((commit) => purged?.has(commit));
   if (found === undefined) return;
   const command = spell("sync");
   throw new AgentqError(
     "needs-sync",
-    `commit ${found} has landed under another id and was purged, and a ticket would publish it again`,
+    `commit ${shortOid(found)} has landed under another id and was purged, ` +
+      "and a ticket would publish it again",
     {
       hint: `Run ${command}, which rebuilds your own commits on the branch. Then submit again.`,
       details: { command },

@@ -2,7 +2,7 @@
 import { parse, type ParseError } from "jsonc-parser";
 import { AgentqError, attempt, orElse } from "../../../../errors.ts";
 import { mergeBases } from "../../../../git/history/history.ts";
-import { parseCommit } from "../../../../git/objects/commit.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../../../../git/types.ts";
 import { branchConfigAt, branchConfigEntry, CONFIG_FILE } from "../../../settings/branch-config.ts";
 import { pathMatcher } from "../../../settings/path-patterns.ts";
@@ -36,7 +36,7 @@ function valueOf(objects: ObjectReader, oid: Oid): string {
 function changesSettings(admission: Admission, candidate: Oid): boolean {
   const { objects } = admission.context.repository();
   function settingsAt(commit: Oid): string | undefined {
-    const entry = branchConfigEntry(objects, parseCommit(objects.read(commit).data, commit).tree);
+    const entry = branchConfigEntry(objects, treeOf(objects, commit));
     return entry?.file ? valueOf(objects, entry.oid) : entry?.oid;
   }
   const proposed = settingsAt(candidate);

@@ -1,6 +1,7 @@
 /** Separates an urgent change from the waiting tickets that it was committed on. */
 import { AgentqError } from "../../../../errors.ts";
 import { mergeBases } from "../../../../git/history/history.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { mergeTrees } from "../../../../merge/merge-trees.ts";
 import { numberOf } from "../../../queue/chain/chain.ts";
@@ -51,7 +52,7 @@ export async function withoutWaiting(
   const alone = await objects.withLazyFetch(() => ownChanges(context, objects, provenance), signal);
   if (alone !== null) {
     context.progress.line(
-      `${sentences}. Only your other changes go ahead, as ${alone.slice(0, 12)}.`,
+      `${sentences}. Only your other changes go ahead, as ${shortOid(alone)}.`,
     );
     return alone;
   }

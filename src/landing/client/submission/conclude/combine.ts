@@ -14,6 +14,7 @@ import {
   tasksBelow,
   taskState,
 } from "../../../clone/tasks/task.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 
 /** The failed task and the next above it. @param reported either of the two */
 function pairOf(tasks: readonly Task[], reported: Task): [Task | undefined, Task | undefined] {
@@ -38,8 +39,8 @@ export function offerToCombine(tasks: readonly Task[], reported: Task): ResultDo
   // A task has one check of its own, and neither may be dropped.
   if (verifyCmd && upperCheck && verifyCmd !== upperCheck) return undefined;
   const command = spell("submit", {
-    candidate: above.head.slice(0, 12),
-    include: failed.head.slice(0, 12),
+    candidate: shortOid(above.head),
+    include: shortOid(failed.head),
     title: failed.title,
     again: true,
     ...(verifyCmd && !upperCheck && { verifyCmd, verifyTimeout }),

@@ -1,7 +1,7 @@
 /** Lets the clone's hooks reject a submission before it is recorded, and before it withdraws an earlier one. */
 import { orElse } from "../../../../errors.ts";
 import { mergeBases } from "../../../../git/history/history.ts";
-import { commitMessage, parseCommit } from "../../../../git/objects/commit.ts";
+import { commitMessage, readCommit } from "../../../../git/objects/commit.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
 import { isInQueue } from "../../../clone/tasks/task.ts";
 import type { SubmitRequest } from "../../../clone/outbox/request.ts";
@@ -31,7 +31,7 @@ export async function passHooks(
   const hooks = submitHooks(clone, { signal, onOutput: progress.stream });
   if (options.title) {
     // The hook may demand a trailer, such as a sign-off.
-    const commit = parseCommit(objects.read(candidate).data, candidate);
+    const commit = readCommit(objects, candidate);
     const message = commitMessage(commit);
     const paragraphs = [options.title, body, message.replace(/^.*/, "").trim()];
     const text = `${paragraphs.filter(Boolean).join("\n\n")}\n`;

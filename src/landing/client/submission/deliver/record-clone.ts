@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { spell } from "../../../../advice/spell.ts";
 import { AgentqError } from "../../../../errors.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 import {
   holdsCommit,
   openRepository,
@@ -44,7 +45,7 @@ export function cloneOf(
     const repository = openRepository(path);
     return { repository, close: () => repository.close() };
   }
-  const commit = candidate.slice(0, 12);
+  const commit = shortOid(candidate);
   if (!isInView(record)) {
     throw new AgentqError(
       "not-a-repository",

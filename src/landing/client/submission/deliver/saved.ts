@@ -2,6 +2,7 @@
 import { ownTicketName } from "../../call/ticket-name.ts";
 import { stateOf } from "../../../clone/outbox/state.ts";
 import type { AgentqError } from "../../../../errors.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { systemClock } from "../../../../platform/clock.ts";
 import { readSnapshot, type Snapshot } from "../../../queue/chain/snapshot.ts";
@@ -111,7 +112,7 @@ async function deliverEach(
       if (one !== null && !delivered.has(one.submission)) {
         delivered.add(one.submission);
         context.progress.line(
-          `delivered ${record.candidate.slice(0, 12)} from the outbox as ${
+          `delivered ${shortOid(record.candidate)} from the outbox as ${
             ownTicketName(context, session.queue, one.ticket)
           } of ${one.branch}`,
         );
@@ -120,7 +121,7 @@ async function deliverEach(
       context.signal.throwIfAborted();
       const { code, message, hint } = toAgentqError(error);
       context.progress.warn(
-        `${record.candidate.slice(0, 12)} can't be delivered and stays in the outbox: ${message}` +
+        `${shortOid(record.candidate)} can't be delivered and stays in the outbox: ${message}` +
           (["store-locked", ...NOT_ADMITTED].includes(code) ? `. ${hint}` : ""),
       );
       const { submission, candidate } = record;

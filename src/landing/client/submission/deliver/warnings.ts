@@ -20,6 +20,7 @@ import { type Context, stateFlags } from "../../call/context.ts";
 import { outboxOrNull } from "../../call/session.ts";
 import { placeAsSet } from "./offline.ts";
 import { dropCommand } from "./record-clone.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 
 /** Warns about the records whose submit ended without a ticket. */
 export async function warnOfUnfinished(
@@ -39,7 +40,7 @@ export async function warnOfUnfinished(
     const from = isOwn ? "" : ` from another clone, ${repository},`;
     context.progress.warn(
       `a submit of ${
-        candidate.slice(0, 12)
+        shortOid(candidate)
       }${from} failed or was interrupted before it got a ticket. ` +
         `To finish it, run ${spell("flush", stateFlags(context))}. ` +
         `To withdraw it, run ${dropCommand(context, { submission })}`,
@@ -65,7 +66,7 @@ export async function withOutboxHint(
     : "";
   return new AgentqError(error.code, error.message, {
     cause: error.cause ?? error,
-    hint: `${error.hint}\n${candidate.slice(0, 12)} is still in the outbox and will be delivered ` +
+    hint: `${error.hint}\n${shortOid(candidate)} is still in the outbox and will be delivered ` +
       `${check}.${change} To withdraw it, run ${dropCommand(context, record)}`,
     retryable: error.retryable,
     details: { ...error.details, submission },
@@ -91,7 +92,7 @@ export function waitsHere(
 /** Names the record's queue and the command that delivers it. */
 export function describeUndelivered(context: Context, record: SubmissionRecord): string {
   const { candidate, branch, url, namespace, submission } = record;
-  return `${candidate.slice(0, 12)} is in the outbox for ${
+  return `${shortOid(candidate)} is in the outbox for ${
     branch ?? "HEAD"
   } of ${url}, in ${namespace}. ` + `To deliver it, run ${spell("flush", stateFlags(context))} ` +
     `(submission ${submission})`;

@@ -1,5 +1,5 @@
 /** Lists the files that a task's own commits add or edit. */
-import { parseCommit } from "../../../../git/objects/commit.ts";
+import { readCommit, treeOf } from "../../../../git/objects/commit.ts";
 import { formatOf } from "../../../../git/objects/object-format.ts";
 import { isFileMode } from "../../../../git/objects/tree.ts";
 import type { ObjectReader, Oid } from "../../../../git/types.ts";
@@ -14,9 +14,6 @@ export interface ChangedFile {
   readonly after: Oid;
 }
 
-export const treeOf = (objects: ObjectReader, commit: Oid): Oid =>
-  parseCommit(objects.read(commit).data, commit).tree;
-
 /** It leaves out what a merge has brought, and content that has only moved. */
 export function changedFiles(
   objects: ObjectReader,
@@ -25,7 +22,7 @@ export function changedFiles(
 ): ChangedFile[] {
   const originals = new Map<string, Oid | null>();
   for (const commit of commits) {
-    const { tree, parents } = parseCommit(objects.read(commit).data, commit);
+    const { tree, parents } = readCommit(objects, commit);
     if (parents.length > 1) continue;
     const base = parents[0] ? treeOf(objects, parents[0]) : formatOf(tree).emptyTree;
     for (const { path, left } of listedDifferences(objects, base, tree)) {

@@ -1,6 +1,7 @@
 /** Finds what points at the commits that a landing replaces. */
 import { spell } from "../../../../advice/spell.ts";
 import { orElse } from "../../../../errors.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 import { peel } from "../../../../git/objects/tag.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import { storedPeels } from "../../../../git/refs/refs.ts";
@@ -59,7 +60,7 @@ export function citedCommits(submission: Submission): Notice[] {
     return cited === undefined ? [] : {
       id: findingId("citation", path, null),
       path,
-      problem: `${cause} replace the commit ${cited.slice(0, 12)}, cited in ${quotePath(path)}`,
+      problem: `${cause} replace the commit ${shortOid(cited)}, cited in ${quotePath(path)}`,
       remedy: keepCommits(submission),
       condition: "the cited commit need not be on the branch",
     };

@@ -2,6 +2,7 @@
 import { join, posix } from "node:path";
 import { spell } from "../../../../advice/spell.ts";
 import { readIndex, readSparseIndex } from "../../../../git/index/index-file.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { isGitlinkMode } from "../../../../git/objects/tree.ts";
 import { quotePath, shellPath } from "../../../../git/paths/path-quote.ts";
 import { pathFromBytes } from "../../../../git/paths/quote.ts";
@@ -16,7 +17,6 @@ import { readText } from "../../../clone/guard/findings.ts";
 import { findingId } from "../../../clone/guard/suspects.ts";
 import { contentOf, readOutputRecords } from "../../../clone/working-copy/output-records.ts";
 import { searchUntracked } from "../prepare/advice.ts";
-import { treeOf } from "./changed-files.ts";
 import type { Submission } from "./types.ts";
 
 /** A saved output counts if the change names it, or if its folder tracks files of its type, as one of expected results does. */

@@ -1,11 +1,11 @@
 /** The gate takes conflict markers in a new file for an example or a test fixture, so the submitter must say whether they are. */
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { attributeLookup } from "../../../../git/paths/attributes.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import { treeFiles } from "../../../../git/worktree/work-tree-settings.ts";
 import type { Notice } from "../../../clone/enqueue/unlanded-secrets.ts";
 import { findingId } from "../../../clone/guard/suspects.ts";
 import { readText } from "../../../clone/guard/findings.ts";
-import { treeOf } from "./changed-files.ts";
 import type { Submission } from "./types.ts";
 
 export function markersInNewFiles({ objects, request, files }: Submission): Notice[] {

@@ -4,6 +4,7 @@
  */
 import { orElse } from "../../../../errors.ts";
 import { commitInfo, mergeBases } from "../../../../git/history/history.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import type { Oid } from "../../../../git/types.ts";
 import { caseClashes } from "../../../../merge/case-clashes.ts";
@@ -11,7 +12,6 @@ import type { ResultDocument } from "../../../reports/documents/schemas.ts";
 import type { Notice } from "../../../clone/enqueue/unlanded-secrets.ts";
 import { findingId } from "../../../clone/guard/suspects.ts";
 import type { Pipeline, Queued } from "../types.ts";
-import { treeOf } from "./changed-files.ts";
 import { listed } from "./listed.ts";
 import type { Submission } from "./types.ts";
 

@@ -1,5 +1,6 @@
 /** A package manager records the address of a registry proxy in its lock file, and other machines may not reach that. */
 import { orElse } from "../../../../errors.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import { isFileMode } from "../../../../git/objects/tree.ts";
 import type { Oid } from "../../../../git/types.ts";
@@ -8,7 +9,6 @@ import { treePaths } from "../../../../merge/tree-paths.ts";
 import type { Notice } from "../../../clone/enqueue/unlanded-secrets.ts";
 import { findingId } from "../../../clone/guard/suspects.ts";
 import { readText } from "../../../clone/guard/findings.ts";
-import { treeOf } from "./changed-files.ts";
 import type { Submission } from "./types.ts";
 
 /** Captures the host and the port, and never a login. */

@@ -4,7 +4,7 @@ import { dirname, join } from "node:path";
 import { isAgentqError, orElse } from "../../../../errors.ts";
 import type { TreeLeaf } from "../../../../git/index/tree-leaves.ts";
 import { readSparseIndex } from "../../../../git/index/index-file.ts";
-import { parseCommit } from "../../../../git/objects/commit.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { parseTree } from "../../../../git/objects/tree.ts";
 import { quotePath } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
@@ -66,7 +66,7 @@ export function untrackedWarnings(
 /** Null if the commit has no `agentq.json` that can be read. The lander reports an invalid one. */
 export async function configAt(objects: ObjectReader, commit: Oid): Promise<BranchConfig | null> {
   try {
-    const { tree } = parseCommit(objects.read(commit).data, commit);
+    const tree = treeOf(objects, commit);
     // The parser is loaded only if there is a file.
     if (!parseTree(objects.read(tree).data, tree).some(({ path }) => path === "agentq.json")) {
       return null;
@@ -120,7 +120,7 @@ async function warningsOfChange(
   if (!current || proposed === null || current === proposed) return [];
   const { changedShortcutWarnings } = await import("../../../settings/shortcut-warnings.ts");
   return orElse([], () => {
-    const { tree } = parseCommit(objects.read(candidate).data, candidate);
+    const tree = treeOf(objects, candidate);
     return changedShortcutWarnings(objects, tree, current, proposed);
   });
 }

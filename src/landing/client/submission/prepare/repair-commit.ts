@@ -1,6 +1,6 @@
 /** Shapes the commits of a repair so that the clone's hooks accept them, and a rebase keeps them. */
 import { orElse } from "../../../../errors.ts";
-import { parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
+import { readCommit, serializeCommit } from "../../../../git/objects/commit.ts";
 import { storeTree } from "../../../../git/objects/tree-store.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
@@ -35,7 +35,7 @@ export function repairMessage({ objects }: Repository, task: Task): string {
 export async function splitMerge(context: Context, merge: Oid): Promise<Oid> {
   const clone = context.repository();
   const { objects } = clone;
-  const commit = parseCommit(objects.read(merge).data, merge);
+  const commit = readCommit(objects, merge);
   const history = taskHistory(objects, tasksOf(context).list());
   const tree = orElse(commit.tree, () => {
     const { automatic, paths } = editsInMerge(history, merge);

@@ -12,7 +12,8 @@
  * second child of L, which restores only agentq.json, is queued ahead of it.
  */
 import { AgentqError } from "../../../../errors.ts";
-import { commitMessage, parseCommit, serializeCommit } from "../../../../git/objects/commit.ts";
+import { commitMessage, readCommit, serializeCommit } from "../../../../git/objects/commit.ts";
+import { shortOid } from "../../../../git/objects/oid.ts";
 import { compareTreeEntries, parseTree, serializeTree } from "../../../../git/objects/tree.ts";
 import { attributeLookup } from "../../../../git/paths/attributes.ts";
 import { updateRef } from "../../../../git/refs/ref-update.ts";
@@ -69,7 +70,7 @@ export async function revertCommit(
   if (tip === null || !await reaches(context, origin, tip, landed)) {
     throw new AgentqError("nothing-to-revert", `${what} is no longer on the branch`);
   }
-  const read = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
+  const read = (oid: Oid) => readCommit(objects, oid);
   // Without the history in between, a shallow clone would take the reverted commit for a part of the revert's task.
   await deepenToForks(repository, origin, { tip, commits: [landed, before] }, signal);
   await origin.fetch([tip], objects, { signal });
@@ -124,7 +125,7 @@ export async function revertCommit(
   const settings = removesChecks ? await settingsCommit() : null;
 
   const title = message?.trim() || `Revert ${name}`;
-  const range = `${before.slice(0, 12)}..${landed.slice(0, 12)}`;
+  const range = `${shortOid(before)}..${shortOid(landed)}`;
   const text = `${title}\n\nRevert ${what}, which landed as ${range}.\n`;
   // A waiting commit is always reused. One that was refused, or stopped before the queue, may need another message.
   if (old && !earlier?.landed) {
@@ -163,7 +164,7 @@ export async function movedToTip(
   const repository = context.repository();
   const { objects } = repository;
   const tip = snapshot.tip!;
-  const read = (oid: Oid) => parseCommit(objects.read(oid).data, oid);
+  const read = (oid: Oid) => readCommit(objects, oid);
   const original = read(revert);
   const landed = original.parents[0]!;
   if (landed === tip) return revert;
