@@ -9,8 +9,8 @@ import { readdirSync } from "node:fs";
 import { join, resolve } from "node:path";
 import process from "node:process";
 
-/** These need a repository, another binary or a mode as their argument, so they run only by themselves. */
-const NEED_ARGUMENTS = [
+/** These must be given a repository, another binary, a newer git or a mode, so they run only by themselves. */
+const NEED_INPUT = [
   "changelog",
   "expected-workflows",
   "gate-history",
@@ -19,6 +19,7 @@ const NEED_ARGUMENTS = [
   "merge",
   "merge-by-name",
   "merge-parity",
+  "reftable",
   "run-clones",
   "shallow-submit",
   "stats",
@@ -37,9 +38,9 @@ if (unknown.length > 0) {
   process.exit(64);
 }
 let code = 0;
-const chosen = wanted.length > 0 ? wanted : all.filter((name) => !NEED_ARGUMENTS.includes(name));
+const chosen = wanted.length > 0 ? wanted : all.filter((name) => !NEED_INPUT.includes(name));
 if (wanted.length === 0) {
-  console.log(`These need arguments. Run each as bun bench/NAME.ts: ${NEED_ARGUMENTS.join(", ")}`);
+  console.log(`These need input, as the top of each file says: ${NEED_INPUT.join(", ")}`);
 }
 for (const name of chosen) {
   console.log(`\n== ${name}`);
