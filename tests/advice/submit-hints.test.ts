@@ -24,15 +24,15 @@ const SOURCES = {
     "src/landing/clone/working-copy/rebuild/choice.ts",
     "src/landing/queue/chain/push.ts",
     `${COMMANDS}hosted/propose-revert.ts`,
-    `${COMMANDS}tasks/detour.ts`,
+    `${COMMANDS}tasks/repair/detour.ts`,
     "src/run/job/submit.ts",
   ],
   "it continues a task, whose record has them": [
     "cli/output/landing.ts",
     "cli/output/status-own.ts",
-    `${COMMANDS}tasks/carry.ts`,
-    `${COMMANDS}tasks/delayed.ts`,
-    `${COMMANDS}tasks/document.ts`,
+    `${COMMANDS}tasks/repair/carry.ts`,
+    `${COMMANDS}tasks/wait/delayed.ts`,
+    `${COMMANDS}tasks/shared/document.ts`,
     `${COMMANDS}wait.ts`,
     "src/landing/clone/tasks/refusal/table.ts",
     "src/landing/integrate/",
@@ -44,8 +44,8 @@ const SOURCES = {
     "cli/commands/init.ts",
     `${COMMANDS}doctor/clone.ts`,
     `${COMMANDS}init.ts`,
-    `${COMMANDS}tasks/unsubmitted.ts`,
-    `${COMMANDS}tasks/worktree.ts`,
+    `${COMMANDS}tasks/wait/unsubmitted.ts`,
+    `${COMMANDS}tasks/shared/worktree.ts`,
     "src/git/worktree/stage.ts",
     "src/landing/clone/working-copy/sync.ts",
     "src/landing/setup/init/",
@@ -56,7 +56,7 @@ const SOURCES = {
 /** The only hints that leave one of the flags out. */
 const OMISSIONS = [
   // The worktree records its branch.
-  `${COMMANDS}tasks/document.ts: ANY_BRANCH`,
+  `${COMMANDS}tasks/shared/document.ts: ANY_BRANCH`,
   // The branch is gone.
   `${COMMANDS}wait.ts: branch`,
   // The key belongs to another task.

@@ -1,7 +1,7 @@
 /** The next step of `wait`, for each situation. Stories in tests/e2e/ perform each kind of step. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { isFailureDue } from "../../../src/landing/client/commands/tasks/repair-offer.ts";
+import { isFailureDue } from "../../../src/landing/client/commands/tasks/wait/repair-offer.ts";
 import { REASONS } from "../../../src/landing/queue/chain/reasons.ts";
 import { stepIn } from "./wait-situations.ts";
 

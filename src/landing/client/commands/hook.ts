@@ -1,8 +1,8 @@
 /** What `agentq hook` needs of the library. An idle call loads this file, so the rest is loaded on demand. */
 export { dueTime, isDue } from "../../clone/tasks/due.ts";
 
-export const loadNotices = (): Promise<typeof import("./tasks/notice.ts")> =>
-  import("./tasks/notice.ts");
+export const loadNotices = (): Promise<typeof import("./tasks/notices/notice.ts")> =>
+  import("./tasks/notices/notice.ts");
 
 export const loadPrograms = (): Promise<typeof import("../../setup/init/agent-hook/programs.ts")> =>
   import("../../setup/init/agent-hook/programs.ts");

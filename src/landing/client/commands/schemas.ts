@@ -3,4 +3,4 @@ export * from "../../reports/documents/schemas.ts";
 export * from "../../clone/guard/schemas.ts";
 export * from "../../setup/init/schemas.ts";
 export * from "../../clone/working-copy/schemas.ts";
-export * from "./tasks/schemas.ts";
+export * from "./tasks/shared/schemas.ts";

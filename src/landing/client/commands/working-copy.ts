@@ -10,7 +10,7 @@ import { commitInClone } from "../submission/prepare/commit.ts";
 import { type Call, callback, flag, integer, text } from "../call/options.ts";
 import type { DefaultBranch } from "../../queue/chain/default-branch.ts";
 import { guessedBranch } from "../call/session.ts";
-import { withKnownRefusals } from "./tasks/known-refusals.ts";
+import { withKnownRefusals } from "./tasks/notices/known-refusals.ts";
 import type { OriginUse } from "../call/context.ts";
 
 /**
@@ -152,7 +152,7 @@ export const sync = method(
       onNote: context.progress.line,
     };
     const document = await workingCopy.sync(repository, await context.origin(), options);
-    const { afterSync } = await import("./tasks/around.ts");
+    const { afterSync } = await import("./tasks/notices/around.ts");
     return await afterSync(context, document, named);
   },
   () => ({ needsTip: "in-clone" }),

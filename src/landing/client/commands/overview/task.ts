@@ -50,7 +50,11 @@ async function report(
   // A caller that only takes the return value may read nothing but `state`.
   if (!await context.report(document) || !("onResult" in context.given)) return document;
   if (task.state === "reverted") {
-    await (await import("../tasks/reverted.ts")).noteRevertShown(context, session, task.ticket);
+    await (await import("../tasks/wait/reverted.ts")).noteRevertShown(
+      context,
+      session,
+      task.ticket,
+    );
   }
   const clone = context.repositoryOrNull();
   if (clone?.workTree && task.ended?.reason?.startsWith(CHANGES_REQUESTED)) {

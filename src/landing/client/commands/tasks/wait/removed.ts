@@ -23,7 +23,7 @@ import { readingTip } from "../../../../queue/objects/read-tip.ts";
 import type { Context } from "../../../call/context.ts";
 import { type LandingSession, reaches } from "../../../call/session.ts";
 import { tasksOf } from "../../../call/tasks.ts";
-import { withQueueFlags } from "../find.ts";
+import { withQueueFlags } from "../shared/find.ts";
 import type { Verdict } from "./view.ts";
 
 export interface Removal {
