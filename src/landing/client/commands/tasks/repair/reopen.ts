@@ -331,7 +331,15 @@ async function mergeBranch(
     if (paths.length > 0) return [];
   }
   const view = { queue, snapshot };
-  const options = { remote, branch, namespace, view, signal, onNote: progress.line };
+  const options = {
+    remote,
+    branch,
+    namespace,
+    view,
+    signal,
+    onNote: progress.line,
+    below: parent?.head,
+  };
   try {
     const { conflicts, warnings } = await sync(
       context.repository(),
