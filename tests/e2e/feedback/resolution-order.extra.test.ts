@@ -24,7 +24,7 @@ const fruitIn = (origin: string, file: string): string[] =>
   git(origin, "show", `main:${file}`).match(/(?<!About )(?:Zebra|Kiwi|Apple|Mango)/g)!;
 
 /** Ada's Mango is stacked on her Zebra, and has resolved its conflict with Ben's Apple. */
-function withResolution(body) {
+function withResolution(body, order?) {
   return withWorld(async (world) => {
     const { ada, ben, origin, titles } = world;
     await ada(`${append(0)}; save Pages; git push -q; ${task("Zebra")}`);
@@ -34,7 +34,7 @@ function withResolution(body) {
     await ada(`${task("Mango", "list")}; agentq reopen 3 --with 2; ${RESOLVE}`);
     await body(world);
     for (const file of ["sections.md", "rows.md", "items.md"]) {
-      assert.deepEqual(fruitIn(origin, file), titles().slice(1), file);
+      assert.deepEqual(fruitIn(origin, file), order ?? titles().slice(1), file);
     }
     assert.equal(fruitIn(origin, "CHANGELOG.md").sort().join(), "Apple,Kiwi,Mango,Zebra");
   });
@@ -43,12 +43,12 @@ function withResolution(body) {
 test("a resolution has sections, rows and items in the order of their landings", () =>
   withResolution(({ ada }) => ada("agentq wait")));
 
-test("it takes the new order when a repair puts the task below behind the rival", () =>
+test("its own units stay where they were when a repair puts the task below behind the rival", () =>
   withResolution(async ({ ada, titles }) => {
     assert.match(await ada(`agentq reopen 0; save Zebra more; ${SUBMIT}`), /kept the resolution/);
     await ada("agentq wait");
     assert.equal(titles().join(), "Pages,Kiwi,Apple,Zebra,Mango");
-  }));
+  }, ["Kiwi", "Apple", "Mango", "Zebra"]));
 
 for (const [ref, above] of [["lock", ["Upper"]], ["repairs", ["Upper", "Top"]]]) {
   test(`the tasks above a resolution land after a kill at the push of the ${ref} ref`, () =>

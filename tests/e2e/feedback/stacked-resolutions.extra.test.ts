@@ -81,11 +81,10 @@ test("a moved resolution has the repair's other edits of the same file", () =>
     assert.equal(show(origin, "list").join(), `${BOTH_EDITS},nine`);
   }));
 
-test("agentq asks again if the repair has changed the conflicts", () =>
+test("a resolution follows a file that the repair below has renamed", () =>
   withResolvedEdit(async ({ ada, origin }) => {
-    const asked = await ada(`agentq reopen 1; git mv list rows; ${SUBMIT}`);
-    assert.match(asked, /task 2 with task 0 was not kept, because the conflicts have changed/);
-    await ada(`${offerIn(asked)}; ${resolveEdit("rows")}; agentq wait`);
+    assert.match(await ada(`agentq reopen 1; git mv list rows; ${SUBMIT}`), /kept the resolution/);
+    await ada("agentq wait");
     assert.equal(show(origin, "rows").join(), `${BOTH_EDITS},9`);
   }));
 
