@@ -2,7 +2,7 @@
 import { isAgentqError } from "../../errors.ts";
 import type { Result } from "../queue/chain/messages.ts";
 import { REASONS } from "../queue/chain/reasons.ts";
-import { originalOf } from "../clone/tasks/alternatives.ts";
+import { originalOf, rivalsIn } from "../clone/tasks/alternatives.ts";
 import { type Ledger, parentLink } from "../clone/tasks/ledger/derive.ts";
 import type { LedgerOptions, QueueView } from "../clone/tasks/ledger/read.ts";
 import type { StatsDocument } from "./schemas.ts";
@@ -25,10 +25,11 @@ export function withdrawalIn(ledger: Ledger, ticket: number): Withdrawal {
   const attempt = task?.tickets.find((one) => one.ticket === ticket);
   // Without an id, the tickets of a task have only their commit in common.
   if (task?.row.task === undefined || attempt === undefined || attempt.closed) return {};
-  const below = parentLink(task.rows.find((row) => row.ticket === ticket)?.after)?.ticket ?? ticket;
+  const { after } = task.rows.find((row) => row.ticket === ticket)!;
+  const below = [parentLink(after) ?? [], rivalsIn(after)].flat().map((one) => one.ticket);
   const hasMadeWay = attempt.reason === REASONS.cancelled ||
-    attempt.reason === REASONS.holdsCancelled && below < ticket &&
-      withdrawalIn(ledger, below).withdrawn;
+    attempt.reason === REASONS.holdsCancelled &&
+      below.some((one) => one < ticket && withdrawalIn(ledger, one).withdrawn);
   if (!hasMadeWay) return {};
   // A resolution stands beside its original, and is cancelled with it.
   const replacedBy = task.tickets.find((one) => originalOf(one)! > ticket)?.ticket ?? undefined;

@@ -25,6 +25,8 @@ const own = (reason, more = {}) => ({
 const above = (reason, more) => own(REASONS.blocked, { below: [taskOf(4, reason, more)] });
 const shared = (needs, more = {}) => ({ shared: { number: 5, flags: {}, needs, ...more } });
 const CLAIMED = shared("repair", { isClaimed: true });
+const onColleague = (isAboveWithdrawn) =>
+  shared("parent", { parent: { number: 4, isClosed: false }, isAboveWithdrawn });
 const REPAIRED = taskOf(5, null, { tickets: [attempt(5, REASONS.verify), attempt(6, null)] });
 
 const install = (isProgramMissing) =>
@@ -62,6 +64,8 @@ const ROWS = [
   ["blockedInStack: above an approval", above(REASONS.approval), "start"],
   ["blockedInStack: above a cancel", above(REASONS.cancelled), "abandon 4 --keep-above"],
   ["blockedInStack: above a waiting task", above(null), "wait"],
+  ["aboveWithdrawn", { ...own(REASONS.holdsCancelled), ...onColleague(true) }, "status 4"],
+  ["aboveWithdrawn: a veto", { ...own(REASONS.holdsCancelled), ...onColleague(false) }, "show 5"],
   ["staleAndLeft", own(REASONS.removed, { holdsTask: false }), "reopen 5"],
   ["decidedByReason: removed commits", own(REASONS.removed), "sync"],
   ["decidedByReason: a waiting ticket", own(REASONS.waiting), "submit --urgent"],
