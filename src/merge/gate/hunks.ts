@@ -5,6 +5,7 @@
  * still has the other side's text at that place, and the edit was not made elsewhere in the file either.
  * Where the merge is clean, the other side's text is the base's.
  */
+import { countEach } from "../../platform/group-by.ts";
 import { joinConflicts, splitConflict } from "../text/conflicts.ts";
 import { type Hunk, unstableChunks } from "../text/diff3.ts";
 import { hasHigherVersion } from "./exemptions.ts";
@@ -116,6 +117,22 @@ export function droppedEdits(
     dropped.push({ rule: rule === 3 && isPartial ? 4 : rule, origin, place, added, removed });
   }
   return { dropped, total: edits.length };
+}
+
+/**
+ * Whether a line that `side` added to `base` is still in its place. Other work may have that line by chance, so no
+ * added word may be back at its count in `base` either. A word that is renamed everywhere falls below that count.
+ */
+export function keepsAddition(comparison: Comparison, base: Text, side: Text, now: Text): boolean {
+  const [inBase, inSide] = [comparison.countLines(base), comparison.countLines(side)];
+  const { deleted } = editBetween(comparison, side, now);
+  const isKept = (id: number): boolean => inSide[id]! > inBase[id]! && deleted[id] === 0;
+  if (!side.ids.some((id, line) => isKept(id) && hasWords(side.key(line)))) return false;
+  const countWords = (text: Text): Map<string, number> =>
+    countEach([...text.ids].flatMap((_, line) => wordsOf(text.source(line))));
+  const [old, kept] = [countWords(base), countWords(now)];
+  const added = [...countWords(side)].filter(([word, count]) => count > (old.get(word) ?? 0));
+  return added.every(([word]) => kept.get(word) !== old.get(word));
 }
 
 /**

@@ -3,7 +3,7 @@ import { type File, isRegular, type Version } from "../entry.ts";
 import { condense, type Condensed } from "./condense.ts";
 import type { Files } from "./files.ts";
 import type { DiffHunk } from "./finding.ts";
-import { droppedEdits, type MergedTexts } from "./hunks.ts";
+import { droppedEdits, keepsAddition, type MergedTexts } from "./hunks.ts";
 import { compareTexts, type Edit, editBetween, type Range, type Text } from "./lines.ts";
 
 export interface MergedFile {
@@ -28,7 +28,7 @@ export interface Loss {
   readonly state: "standing" | "superseded" | "restored";
 }
 
-/** @returns the changes of `side` that are dropped, and whether it has others that are not */
+/** @returns the changes of `side` that are dropped, and whether any part of its changes is kept */
 export function lossesIn(files: Files, file: MergedFile): { losses: Loss[]; keepsSome: boolean } {
   const { base, side, other, result, latest } = file;
   const losses: Loss[] = [];
@@ -99,5 +99,7 @@ function lineLosses(
     const inFile = { from: inBase(origin.from), to: inBase(origin.to) };
     return { rule, kind: "lines", hunk, origin: inFile, state: stateOf(isRestored, isChanged) };
   });
-  return { losses, total, keepsSome: dropped.length < total };
+  const keepsSome = dropped.length < total ||
+    file.other.oid === file.base.oid && keepsAddition(comparison, base, side, result);
+  return { losses, total, keepsSome };
 }

@@ -156,6 +156,42 @@ for (const [name, args] of Object.entries(passing)) {
   test(`${name} passes`, () => assert.deepEqual(judgeOn(...args), { ok: true }));
 }
 
+const fn = (name, ...lines) => `\nfunction ${name}(x) {\n${lines.join("\n")}\n}\n`;
+const library = (...lines) => fn("top", "start(x);") + body + fn("first", ...lines);
+const first = library("return helper(x);");
+const second = fn("second", "return helper(x) + 1;");
+const judgeFile = (old, landed, f) => judgeOn([{ f: old }, { f: landed }], { f });
+
+test("an edit of a new function and of the one above it undoes nothing", () => {
+  for (const old of [first, `// Once called helper.\n${first}`]) {
+    for (const call of ["escape(x)", "helper(x, true)"]) {
+      const edited = (old + second).replaceAll("helper(x)", call);
+      assert.deepEqual(judgeFile(old, old + second, edited), { ok: true });
+    }
+  }
+});
+
+const guard = (condition) => `if (${condition}) {\nreturn null;\n}\n`;
+const stub = fn("second", "return null;");
+const staleCopies = {
+  "the same rename": [first, first + second, first.replace("helper", "escape")],
+  "an erased line": [first, library("check(x);", "return helper(x);"), `own\n${first}`],
+  "the landing's braces and blank lines": [first, first + second, fn("own", "own();") + first],
+  "the landing's statement elsewhere": [first, first + stub, fn("own", "return null;") + first],
+  "the landing's statement next to its place": [first, first + stub, library("return null;")],
+  "the landing's statement in its place": [
+    first,
+    first + stub,
+    library("return escape(x);") + fn("own", "return null;"),
+  ],
+  "all of the landing's words elsewhere": [first, first + guard("!x"), guard("x.own") + first],
+};
+for (const [name, [old, landed, copy]] of Object.entries(staleCopies)) {
+  test(`an old copy with ${name} is refused`, () => {
+    assert.match(refusal(judgeFile(old, landed, copy)).report, /undoes everything/);
+  });
+}
+
 test("an ordinary candidate costs no file of earlier landings", () => {
   const { db, commit, judge } = history();
   const tip = commit(after, [commit(before)]);
