@@ -14,7 +14,7 @@ const HEADER = "agentq-landing-base";
 /** The header names the tree, because `git commit --amend` keeps headers. */
 export const landingBaseHeader = (tree: Oid): ExtraHeader => ({ name: HEADER, value: tree });
 
-function isLandingBase(db: ObjectReader, commit: Oid): boolean {
+export function isLandingBase(db: ObjectReader, commit: Oid): boolean {
   if (isVirtual(commit)) return false;
   const { tree, headers } = readCommit(db, commit);
   return headers.some(({ name, value }) => name === HEADER && value === tree);

@@ -46,13 +46,12 @@ export async function forkOf(
       ? tip
       : scratchCommit(history, summaryOf(history, tip).tree, [tip, ...held]);
     const bases = mergeBases(history, landed, head);
-    // Several merge bases are combined into one tree, as in a landing.
-    const tree = bases.length === 1
-      ? summaryOf(history, bases[0]!).tree
-      : mergeCommits(history, landed, head, {
-        ...(held.length > 0 && mergeOptionsAt(history, tip)),
-        allowUnrelated: true,
-      }).baseTree;
-    return { history, tree, bases };
+    if (bases.length === 1) return { history, tree: summaryOf(history, bases[0]!).tree, bases };
+    // A landing may choose another base than these, or combine several into one tree.
+    const merge = mergeCommits(history, landed, head, {
+      ...(held.length > 0 && mergeOptionsAt(history, tip)),
+      allowUnrelated: true,
+    });
+    return { history, tree: merge.baseTree, bases: merge.bases };
   }, signal);
 }

@@ -1,9 +1,10 @@
 /** Nobody watches a job of `run`, and a change of the settings could turn the checks off for all later ones. */
 import { parse, type ParseError } from "jsonc-parser";
 import { AgentqError, attempt, orElse } from "../../../../errors.ts";
-import { mergeBases } from "../../../../git/history/history.ts";
+import { commitsBetween, mergeBases } from "../../../../git/history/history.ts";
 import { treeOf } from "../../../../git/objects/commit.ts";
 import type { ObjectReader, Oid } from "../../../../git/types.ts";
+import { isLandingBase } from "../../../../merge/landing-bases.ts";
 import { branchConfigAt, branchConfigEntry, CONFIG_FILE } from "../../../settings/branch-config.ts";
 import { pathMatcher } from "../../../settings/path-patterns.ts";
 import { readingTrees } from "../../call/read-trees.ts";
@@ -44,6 +45,8 @@ function changesSettings(admission: Admission, candidate: Oid): boolean {
   if (upstream === null) return proposed !== undefined;
   if (proposed === settingsAt(upstream)) return false;
   const bases = orElse([], () => mergeBases(objects, upstream, candidate));
+  const brought = orElse([], () => commitsBetween(objects, upstream, candidate));
+  bases.push(...brought.filter((oid) => isLandingBase(objects, oid)));
   return bases.length === 0 || bases.some((base) => settingsAt(base) !== proposed);
 }
 
