@@ -9,6 +9,8 @@ import type { UpstreamOptions } from "../../clone/working-copy/upstream.ts";
 import { commitInClone } from "../submission/prepare/commit.ts";
 import { type Call, callback, flag, integer, text } from "../call/options.ts";
 import type { DefaultBranch } from "../../queue/chain/default-branch.ts";
+import { tasksOf } from "../call/tasks.ts";
+import { taskUnder } from "../../clone/tasks/position.ts";
 import { guessedBranch } from "../call/session.ts";
 import { withKnownRefusals } from "./tasks/notices/known-refusals.ts";
 import type { OriginUse } from "../call/context.ts";
@@ -149,6 +151,7 @@ export const sync = method(
       ...upstreamOptions(context),
       discard,
       setAside,
+      below: taskUnder(tasksOf(context).list(), repository.head().oid)?.head,
       onNote: context.progress.line,
     };
     const document = await workingCopy.sync(repository, await context.origin(), options);

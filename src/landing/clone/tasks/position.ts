@@ -33,3 +33,7 @@ export function successorOf(tasks: readonly Task[], name: string | null): Task |
     [task, ...tasksBelow(tasks, task)].find((one) => taskState(one) !== "given-up");
   return kept && taskState(kept) !== "landed" ? kept : null;
 }
+
+/** The task that the one with this head is stacked on. */
+export const taskUnder = (tasks: readonly Task[], head: Oid | null): Task | null =>
+  successorOf(tasks, tasks.find((task) => task.head === head)?.parent ?? null);

@@ -225,12 +225,11 @@ export async function commit(
   }
 }
 
-/** Whether the branch had the commit when this clone last saw it. */
-export function isOnBranch(
+/** Where this clone last saw the branch. */
+export function seenBranchTip(
   repository: Repository,
-  commit: Oid,
   { remote = "origin", branch }: CommitOptions,
-): boolean {
+): Oid | null {
   const { objects, refs } = repository;
   const current = repository.head().branch;
   // A clone of an empty repository has no origin/HEAD.
@@ -238,12 +237,13 @@ export function isOnBranch(
   const names = named ? [named] : ["HEAD", current?.replace(/^refs\/heads\//, "") ?? "HEAD"];
   const tip = names.map((name) => `refs/remotes/${remote}/${name}`).filter((ref) => isRefName(ref))
     .map((ref) => refs.get(ref)).find((oid) => oid !== null);
-  return tip !== undefined && objects.has(tip) && isAncestor(objects, commit, tip);
+  return tip && objects.has(tip) ? tip : null;
 }
 
 /** Landing an amended commit merges it with the original, so whatever the amend removed would stay. @throws `usage` */
 function refuseLanded(repository: Repository, head: Oid, options: CommitOptions): void {
-  if (!isOnBranch(repository, head, options)) return;
+  const tip = seenBranchTip(repository, options);
+  if (tip === null || !isAncestor(repository.objects, head, tip)) return;
   throw new AgentqError("usage", `Cannot amend ${shortOid(head)}: it has already landed.`, {
     hint: `Make a new commit instead: ${spell("commit", { message: "MSG" })}`,
   });

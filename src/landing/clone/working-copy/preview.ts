@@ -1,15 +1,12 @@
 /** Predicts the conflicts of a landing without touching the working copy. */
-import { treeOf } from "../../../git/objects/commit.ts";
-import { attributeLookup } from "../../../git/paths/attributes.ts";
 import { pacer } from "../../../git/repository/pacer.ts";
 import type { Repository } from "../../../git/repository/repository.ts";
 import type { Oid, Origin } from "../../../git/types.ts";
-import { treeFiles } from "../../../git/worktree/work-tree-settings.ts";
 import { mergeSteps } from "../../../merge/merge-commits.ts";
 import { overlay } from "../../../merge/overlay.ts";
 import { inTurns } from "../../../merge/steps.ts";
 import { branchConfigAt } from "../../settings/branch-config.ts";
-import { byNameAt } from "../../integrate/by-name.ts";
+import { mergeOptionsAt } from "../../integrate/provenance/commits.ts";
 import { generatorLookup } from "../../integrate/generators.ts";
 import { findRewrites, withRewrites } from "../../integrate/provenance/landed.ts";
 import { createWorkingObjects } from "../../queue/objects/working-objects.ts";
@@ -35,13 +32,8 @@ export async function previewConflicts(
   await objects.ensure([tip], signal);
   const conflictsIn = (history: typeof objects): Promise<string[]> =>
     objects.withLazyFetch(async () => {
-      const tree = treeOf(objects, tip);
-      const attributes = attributeLookup({ files: treeFiles(objects, tree) }).of;
-      const steps = mergeSteps(overlay(history), tip, candidate, {
-        attributes,
-        ...local,
-        resolveConflict: byNameAt(objects, tip),
-      });
+      const options = { ...mergeOptionsAt(objects, tip), ...local };
+      const steps = mergeSteps(overlay(history), tip, candidate, options);
       return (await inTurns(steps, pacer(signal))).conflicts.map(({ path }) => path);
     }, signal);
   let paths = await conflictsIn(objects);

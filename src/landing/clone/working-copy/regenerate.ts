@@ -1,6 +1,7 @@
 /** Concludes a merge whose conflicts in generated files are resolved by the `regenerate` commands of agentq.json. */
 import { join } from "node:path";
 import { isAgentqError } from "../../../errors.ts";
+import { isAncestor, mergeBases } from "../../../git/history/history.ts";
 import { readIndex } from "../../../git/index/index-file.ts";
 import { expandTree } from "../../../git/index/tree-leaves.ts";
 import { isRegenerating, readMergeHeads } from "../../../git/merge-state/merge-state.ts";
@@ -16,7 +17,7 @@ import { regenerationAdvice } from "../../../merge/gate/report.ts";
 import { pathText } from "../../../merge/state.ts";
 import { branchConfigAt } from "../../settings/branch-config.ts";
 import { generatorLookup } from "../../integrate/generators.ts";
-import { commit, type CommitOptions, isOnBranch } from "./commit.ts";
+import { commit, type CommitOptions, seenBranchTip } from "./commit.ts";
 import { conflictsOf } from "./generated-conflicts.ts";
 import {
   type GeneratorJob,
@@ -110,11 +111,14 @@ export async function regenerateAndCommit(
   );
 }
 
-/** Git may have started a merge with anyone's commit, whose commands must not run here. */
-const settingsOfMerge = (repository: Repository, tip: Oid, options: CommitOptions): Oid =>
-  isRebuilding(repository, tip) || isOnBranch(repository, tip, options)
-    ? tip
-    : repository.head().oid!;
+/** The commit of the branch that the merge brings, or else HEAD. Anyone may have written the rest, whose commands must not run here. */
+function settingsOfMerge(repository: Repository, tip: Oid, options: CommitOptions): Oid {
+  if (isRebuilding(repository, tip)) return tip;
+  const { objects } = repository;
+  const [head, seen] = [repository.head().oid!, seenBranchTip(repository, options)];
+  const brought = seen && mergeBases(objects, seen, tip)[0];
+  return brought && !isAncestor(objects, brought, head) ? brought : head;
+}
 
 /** How to resolve the generated files among the conflicts of the merge in progress. Null if there are none. */
 export async function adviceOnGenerated(
