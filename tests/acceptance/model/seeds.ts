@@ -5,6 +5,7 @@ import { after } from "node:test";
 import fc from "fast-check";
 import { binary } from "../../e2e/harness/agent.ts";
 import { scenario } from "../../e2e/harness/scenario.ts";
+import { DAYS, MIXED_DAYS, playDay } from "./days/stories.ts";
 import { methodOf, play, STORIES } from "./stories.ts";
 import { playTasks, TASK_STORIES } from "./tasks/stories.ts";
 import { playTeam, TEAM_STORIES } from "./teams/stories.ts";
@@ -15,7 +16,12 @@ import { size } from "../../helpers/size.ts";
 const usesBinary = (kind, seed) =>
   Boolean(process.env.AGENTQ_BIN) || size(kind === "plain", seed % 10 === 0);
 
-const PLAYERS = { tasks: [TASK_STORIES, playTasks], teams: [TEAM_STORIES, playTeam] };
+const PLAYERS = {
+  tasks: [TASK_STORIES, playTasks],
+  teams: [TEAM_STORIES, playTeam],
+  days: [DAYS, playDay],
+  "mixed days": [MIXED_DAYS, playDay],
+};
 
 export function playSeeds(kind, chosen) {
   const [stories, playStory] = PLAYERS[kind] ?? [STORIES[kind], play];

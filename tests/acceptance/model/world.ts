@@ -35,11 +35,14 @@ export interface Output {
 
 export class Clone {
   readonly dir: string;
+  /** Runs its agentq commands. */
+  binary: string;
   private readonly env: Record<string, string>;
 
   constructor(readonly name: string, readonly world: World, author = name) {
     const [home, email] = [join(world.dir, name), `${author}@example.com`];
     this.dir = join(home, "clone");
+    this.binary = world.binary;
     this.env = gitEnv({
       HOME: home,
       TMPDIR: tmpdir(),
@@ -71,17 +74,22 @@ export class Clone {
     );
   }
 
+  untilWaitersEnd(): Promise<unknown> {
+    return untilWaitersEnd(this.env.HOME);
+  }
+
   private async execute(wrapper: string[], program: string, args: string[]): Promise<Output> {
-    const isInProcess = program === "agentq" && this.world.binary === IN_PROCESS;
+    const isInProcess = program === "agentq" && this.binary === IN_PROCESS;
+    const leavesWaiter = this.world.hasLiveWaiters && args.includes("--background");
     const [file, PATH] = program === "agentq"
-      ? [isInProcess ? binary() : this.world.binary, toolPath()]
+      ? [isInProcess ? binary() : this.binary, toolPath()]
       : [program, process.env.PATH];
     // People amend later than they commit, however fast this machine is.
     const date = args.includes("--amend") &&
       { GIT_COMMITTER_DATE: `${Math.floor(Date.now() / 1000) + 1} +0000` };
     const options = { cwd: this.dir, env: { ...this.env, ...date, PATH } };
     const [first, ...rest] = [...wrapper, file, ...args];
-    const output = isInProcess && wrapper.length === 0
+    const output = isInProcess && wrapper.length === 0 && !leavesWaiter
       ? await runInProcess(args, options)
       : await new Promise<Output>((resolve) =>
         execFile(first, rest, options, (error, stdout, stderr) => {
@@ -93,7 +101,7 @@ export class Clone {
       this.world.transcript.push(output.text.trimEnd().replace(/^/gm, "    "));
     }
     // The laws are checked between steps, so the detached waiter's work counts as part of this one.
-    if (args.includes("--background")) await untilWaitersEnd(this.env.HOME);
+    if (args.includes("--background") && !leavesWaiter) await this.untilWaitersEnd();
     this.world.afterCommand(this);
     return output;
   }
@@ -185,6 +193,8 @@ export class World {
   isOffline = false;
   /** The server forbids the requests whose URL matches. */
   forbidden?: RegExp;
+  /** `--background` always leaves a detached waiter, which lands while the story goes on. */
+  hasLiveWaiters = false;
   afterCommand = (_: Clone): void => {};
   forgetReads = (): void => {};
 
@@ -244,8 +254,8 @@ export class World {
 const templates = new Map<string, string>();
 
 /** A repository with the output of `init`, in which only the method differs. */
-async function template(binary: string, method: Method, files): Promise<string> {
-  const key = `${binary} ${method} ${Object.keys(files)}`;
+async function template(binary: string, method: Method, files, check: string): Promise<string> {
+  const key = `${binary} ${method} ${Object.keys(files)} ${check}`;
   if (templates.has(key)) return templates.get(key);
   const world = new World(tempDir(), binary);
   const founder = new Clone("founder", world);
@@ -257,7 +267,7 @@ async function template(binary: string, method: Method, files): Promise<string> 
   });
   git(world.dir, "clone", "-q", "--bare", founder.dir, world.origin);
   git(founder.dir, "remote", "add", "origin", world.origin);
-  await founder.must("agentq", "init", "--verify-cmd", `test ! -e ${BUG}`);
+  await founder.must("agentq", "init", "--verify-cmd", check);
   const settings = fs.readFileSync(join(founder.dir, "agentq.json"), "utf8");
   commit(founder.dir, "Set up agentq", {
     "agentq.json": settings.replace('"squash"', `"${method}"`),
@@ -272,8 +282,9 @@ export async function withWorld<T>(
   names: readonly string[],
   body: (world: World, clones: Clone[]) => Promise<T>,
   files: Record<string, string> = {},
+  check = `test ! -e ${BUG}`,
 ): Promise<T> {
-  const source = await template(binary, method, files);
+  const source = await template(binary, method, files, check);
   const world = new World(tempDir(), binary);
   const server = await serveGit(world.dir, { env: gitEnv() });
   world.url = server.url;

@@ -42,6 +42,13 @@ interface Landing {
   readonly agentq: { readonly subject: string };
 }
 
+/** The results of a branch's tickets, newest first. */
+export function resultsOn({ origin }: World, branch: Branch) {
+  const done = `refs/weave/${branch}/done`;
+  return git(origin, "log", "--first-parent", "-z", "--format=%B", done).split("\0")
+    .filter(Boolean).map((message) => JSON.parse(message));
+}
+
 export class Ledger {
   readonly tasks: Task[] = [];
   readonly conflicts = new Conflicts();
@@ -65,7 +72,7 @@ export class Ledger {
     for (const branch of BRANCHES) {
       const tip = this.world.tip(branch);
       if (tip === this.tips[branch]) continue;
-      const landings = this.landingsOn(branch);
+      const landings = resultsOn(this.world, branch).filter(({ landed }) => landed);
       while (this.tips[branch] !== tip) {
         const landing = landings.find((one) => one.tip === this.tips[branch]);
         assert.ok(landing, `${branch} has moved without a result.`);
@@ -73,12 +80,6 @@ export class Ledger {
         this.tips[branch] = landing.landed;
       }
     }
-  }
-
-  private landingsOn(branch: Branch): Landing[] {
-    const done = `refs/weave/${branch}/done`;
-    return git(this.world.origin, "log", "--first-parent", "-z", "--format=%B", done).split("\0")
-      .filter(Boolean).map((message) => JSON.parse(message)).filter(({ landed }) => landed);
   }
 
   private checkLanding(branch: Branch, { ticket, tip, landed, agentq }: Landing): void {
