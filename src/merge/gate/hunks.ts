@@ -120,8 +120,8 @@ export function droppedEdits(
 }
 
 /**
- * Whether a line that `side` added to `base` is still in its place. Other work may have that line by chance, so no
- * added word may be back at its count in `base` either. A word that is renamed everywhere falls below that count.
+ * Whether a line that `side` added to `base` is still in its place. Other work may have that line by chance, so
+ * every word that `side` brought into the file must be there too. Without such words, none may be back at its old count.
  */
 export function keepsAddition(comparison: Comparison, base: Text, side: Text, now: Text): boolean {
   const [inBase, inSide] = [comparison.countLines(base), comparison.countLines(side)];
@@ -132,7 +132,8 @@ export function keepsAddition(comparison: Comparison, base: Text, side: Text, no
     countEach([...text.ids].flatMap((_, line) => wordsOf(text.source(line))));
   const [old, kept] = [countWords(base), countWords(now)];
   const added = [...countWords(side)].filter(([word, count]) => count > (old.get(word) ?? 0));
-  return added.every(([word]) => kept.get(word) !== old.get(word));
+  const brought = added.filter(([word]) => !old.has(word));
+  return (brought.length > 0 ? brought : added).every(([word]) => kept.get(word) !== old.get(word));
 }
 
 /**

@@ -171,6 +171,13 @@ test("an edit of a new function and of the one above it undoes nothing", () => {
   }
 });
 
+test("a rename undoes nothing although the old name is as frequent as before the landing", () => {
+  const old = `// Once called helper.\n${first}`;
+  const renamed = (first + second).replaceAll("helper", "escape");
+  const edited = `// Once called helper, and then helper.\n${renamed}`;
+  assert.deepEqual(judgeFile(old, old + second, edited), { ok: true });
+});
+
 const guard = (condition) => `if (${condition}) {\nreturn null;\n}\n`;
 const stub = fn("second", "return null;");
 const staleCopies = {
