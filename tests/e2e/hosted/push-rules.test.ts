@@ -64,3 +64,12 @@ withRules("rules about what does not land stop nothing", "squash", async (repo, 
   agentCommit(agent, { "b.txt": "b\n" }, "Add b");
   await runJson(agent, ["submit"]);
 });
+
+withRules("a pull request needs no branch for the rules", "merge", async (repo, agent) => {
+  agentCommit(agent, { "a.txt": "a\n" }, "Add a");
+  git(agent.dir, "push", "-q", repo.dir, "HEAD:refs/heads/topic");
+  const pull = await repo.openPull("topic");
+  writeFileSync(join(repo.dir, "names"), "");
+  assert.equal((await runJson(agent, ["submit", "--pr", `${pull}`, "--no-wait"])).ticket, 0);
+  git(repo.dir, "branch", "-D", "topic");
+});
