@@ -83,27 +83,28 @@ scenario(
     }),
 );
 
-scenario(
-  "the guard finds what a forged base brings back or deletes, and scrub takes it out",
-  () =>
-    withWorld(async ({ ada, origin }) => {
-      await ada(
-        history({
-          old: `echo ${TOKENS.github} > notes; mkdir node_modules; echo a > node_modules/a.js`,
-          tip: "echo none > notes; rm -r node_modules; mkdir lib; seq 101 | split -l1 - lib/",
-        }) + forge(),
-      );
-      const answer = await ada.json("submit");
-      assert.equal(answer.error?.code, "secret-found", JSON.stringify(answer));
-      const { findings, command } = answer.error.details;
-      assert.deepEqual(findings.map(({ path }) => path), ["lib", "node_modules", "notes"]);
-
-      await ada(command);
-      assert.equal(git(ada.dir, "show", "HEAD:notes"), "REDACTED");
-      await ada("echo none > notes; agentq submit -m Own");
-      assert.equal(git(origin, "diff", "--name-only", "main~", "main"), "own");
-    }),
-);
+for (const gate of ["strict", "lenient"]) {
+  scenario(
+    `the ${gate} gate refuses a forged base that brings back a secret and deletes files`,
+    () =>
+      withWorld(async ({ ada, origin }) => {
+        await ada(
+          history({
+            old: `echo ${TOKENS.github} > notes; mkdir node_modules; echo a > node_modules/a.js`,
+            tip: "echo none > notes; rm -r node_modules; mkdir lib; seq 101 | split -l1 - lib/",
+            settings: { gate },
+          }) + forge(),
+        );
+        const tip = git(origin, "rev-parse", "main");
+        const { reason, files } = await ada.json("submit");
+        assert.equal(reason, "a merge on the branch was refused");
+        for (const path of ["lib/aa", "node_modules/a.js", "notes"]) {
+          assert.ok(files.includes(path), path);
+        }
+        assert.equal(git(origin, "rev-parse", "main"), tip);
+      }),
+  );
+}
 
 scenario(
   "a job cannot bring back earlier settings with a forged base",
