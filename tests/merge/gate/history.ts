@@ -26,12 +26,23 @@ export function history() {
     });
     return db.write("tree", serializeTree(entries));
   }
-  function commit(files: Files, parents: string[] = [], message = "change"): string {
+  function commit(
+    files: Files,
+    parents: string[] = [],
+    message = "change",
+    author?: string,
+  ): string {
     const tree = treeOf(files);
     const who = `A <a@b> ${time++} +0000`;
     return db.write(
       "commit",
-      serializeCommit({ tree, parents, author: who, committer: who, message: `${message}\n` }),
+      serializeCommit({
+        tree,
+        parents,
+        author: author ?? who,
+        committer: who,
+        message: `${message}\n`,
+      }),
     );
   }
   const judge = (tip: string, candidate: string, more: Partial<GateRequest> = {}) =>
