@@ -1,5 +1,6 @@
 /** A repair shows only the task's own conflicts, and its resolution lands. */
 import assert from "node:assert/strict";
+import { git } from "../../helpers/git.ts";
 import { scenario } from "../harness/scenario.ts";
 import {
   add,
@@ -68,5 +69,71 @@ scenario(
       await ada("agentq sync --abort; agentq abandon 1; agentq start");
       await ada(`${add("wildcard")}; agentq wait`);
       assert.deepEqual(landed(), ["full limit", "wildcard"]);
+    }),
+);
+
+/** Task 2 is resolved with task 0, which adds rival.c, and task 4 above it with task 1. */
+async function resolveStack({ ada, ben }, source) {
+  await ben(`echo '${source}' > rival.c; save One list; ${SUBMIT}; agentq start; ${say("limit")}`);
+  const told = await ada(`save Two list; ${SUBMIT}`);
+  await ada(`${offerIn(told)}; printf "One\\nTwo\\n" > list; ${SUBMIT}`);
+  await ada(offerIn(await ada(say("advice"))));
+  await ada(`${resolveAs("limit advice")}; ${SUBMIT}`);
+}
+
+function assertLandedWithoutRival({ landed, files, origin }) {
+  assert.deepEqual(landed(), ["full limit advice"]);
+  assert.deepEqual(files(), ["lib.js", "list"]);
+  assert.equal(git(origin, "show", "main:list").trim(), "Two");
+}
+
+scenario(
+  "wait moves a resolution off a cancelled ticket of its landing base",
+  () =>
+    withLibrary(async (world) => {
+      await resolveStack(world, "int rival;");
+      assert.doesNotMatch(await world.ben("agentq cancel 0"), /reopen/);
+      assert.match(await world.ada("agentq wait"), /kept the resolution of task 4/);
+      assertLandedWithoutRival(world);
+    }),
+);
+
+scenario(
+  "wait moves a resolution off a failed ticket of its landing base",
+  () =>
+    withLibrary(async (world) => {
+      await resolveStack(world, "broken");
+      await world.ben("agentq land");
+      assert.match(await world.ada("agentq status 4"), /run agentq wait/);
+      await world.ada("agentq wait");
+      assertLandedWithoutRival(world);
+    }),
+);
+
+scenario(
+  "reopen starts from the original if the resolution's landing base will not land",
+  () =>
+    withLibrary(async (world) => {
+      const { ada, ben } = world;
+      await resolveStack(world, "int rival;");
+      await ben("agentq cancel 0; agentq land");
+      assertOnlyMessageConflicts(await ada("agentq reopen 4 > /dev/null; cat lib.js"));
+      await ada(`test ! -e rival.c; ${resolveAs("limit advice")}; agentq submit`);
+      assertLandedWithoutRival(world);
+    }),
+);
+
+scenario(
+  "an ignored file in the way of reopen --with leads back to that command",
+  () =>
+    withLibrary(async ({ ada, ben, landed }) => {
+      await ben(`echo theirs > notes; ${say("limit")}`);
+      const told = await ada(
+        `echo notes >> .git/info/exclude; echo mine > notes; ${say("advice")}`,
+      );
+      const stopped = await ada(offerIn(told), 2);
+      const [, command] = /then run (agentq reopen .*) again/.exec(stopped) ?? assert.fail(stopped);
+      await ada(`mv notes ~; ${command}; ${resolveAs("limit advice")}; agentq submit`);
+      assert.deepEqual(landed(), ["full limit advice"]);
     }),
 );

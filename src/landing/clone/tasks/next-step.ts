@@ -7,6 +7,7 @@ import {
   hasUnfinishedRequeue,
   isOpen,
   lastTicket,
+  needsNewBase,
   type Task,
   tasksBelow,
   taskState,
@@ -83,7 +84,7 @@ export function nextStep(task: Task, facts: QueueFacts): Step {
       ? { do: "park", waitsFor: labelOf(blocker) }
       : { do: "tell" };
   }
-  if (broken) return { do: "requeue" };
+  if (broken || needsNewBase(task)) return { do: "requeue" };
   // With none of this clone's tasks below it, it is blocked by a colleague's ticket.
   if (below.length === 0) return { do: "tell" };
   // A new ticket would be refused as this one was, until something changes below it.

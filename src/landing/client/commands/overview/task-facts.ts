@@ -13,6 +13,7 @@ import { runsInProgress } from "../../../reports/activity.ts";
 import { type ShowDocument } from "../../../reports/schemas.ts";
 import { localRuns } from "../../../reports/surroundings.ts";
 import { union } from "../../../clone/tasks/inherit.ts";
+import { originalOf } from "../../../clone/tasks/alternatives.ts";
 import { parentLink } from "../../../clone/tasks/ledger/derive.ts";
 import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
 import { tasksOfResults } from "./task-documents.ts";
@@ -34,7 +35,8 @@ export async function taskFactsOf(
     (await ticketEntry(context, session, number)).message.agentq;
   const facts: TaskFacts = {};
   if (terms?.task !== undefined) facts.number = terms.follows?.first ?? ticket;
-  const below = parentLink(terms?.after)?.ticket;
+  const original = originalOf({ ticket, after: terms?.after })!;
+  const below = parentLink((original < ticket ? await termsOf(original) : terms)?.after)?.ticket;
   if (below !== undefined && below < ticket) {
     facts.parent = (await termsOf(below))?.follows?.first ?? below;
   }
