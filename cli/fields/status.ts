@@ -126,7 +126,7 @@ export const STATUS: Descriptions = {
   "tickets.author": "The candidate's author.",
   "tickets.worktree": "Git's name for the linked worktree that it came from.",
   "tickets.estimatedWaitMs":
-    "The expected time until its result, counted from the start of the runs in progress. Null behind an unsettled failure.",
+    "The expected time until its result, counted from the start of the runs in progress. Null behind an unsettled failure, or if the batch size is unknown.",
   submissions: "The submissions to this queue that this machine's outbox still records.",
   "submissions.submission": "The submission's id.",
   "submissions.candidate": "The commit that was submitted.",

@@ -55,6 +55,21 @@ test("a ticket behind an unsettled failure has no estimate", async () => {
   }
 });
 
+test("without the settings, no estimate guesses the size of a batch", async () => {
+  const fleet = await queued(["first"]);
+  const machine = fleet.machine("a");
+  await fleet.run(fleet.land("a", machine));
+  await fleet.run(fleet.submit("other", "running"));
+  await fleet.run(fleet.wait("a", machine, 1, { timeout: RUN_MS / 2 }));
+  for (const file of ["one", "two", "three"]) await fleet.run(fleet.submit("other", file));
+  async function rounds(options) {
+    const { typicalDurationMs, tickets } = await fleet.status(options);
+    return tickets.map(({ estimatedWaitMs: ms }) => ms && ms / typicalDurationMs);
+  }
+  assert.deepEqual(await rounds({}), [1, 2, 2, 2]);
+  assert.deepEqual(await rounds({ config: undefined }), [1, 2, null, null]);
+});
+
 test("a machine that runs checks counts as the lock's holder until its claim expires", async () => {
   const fleet = await queued(["one", "two"]);
   assert.equal((await fleet.status()).lock?.holder ?? null, null);
