@@ -189,6 +189,23 @@ scenario("a lock file that the install updates is committed with its staged mani
   assert.equal(git(main.dir, "show", "--format=", "--name-only"), `${LOCK}\npackage.json`);
 });
 
+scenario("a rewritten lock file stays only beside work on an input of the install", async () => {
+  const script = `echo 2 >${LOCK}`;
+  const setup = { run: script, inputs: ["package.json"] };
+  for (const settings of [{}, { install: undefined, setup }]) {
+    const { worktree } = project({ script, settings, files: { notes: "" } });
+    const [writer, adder] = [worktree(), worktree()];
+    agentCommit(writer, { more: "1" });
+    agentCommit(adder, { "package.json": '{"name": "shop"}' });
+    for (const agent of [writer, adder]) {
+      write(agent.dir, "notes", "mine");
+      await here(agent);
+    }
+    assert.deepEqual([read(writer, LOCK), read(writer, "notes")], ["1", "mine"]);
+    assert.equal(read(adder, LOCK), "2\n");
+  }
+});
+
 scenario("a cache that is not ignored hides no file of any worktree", async () => {
   const setup = { run: "mkdir -p assets; touch assets/font", inputs: [LOCK] };
   const { main, worktree } = project({

@@ -6,19 +6,22 @@
  *   a file among the packages            stays out, however it changes
  *   another new file that is not ignored stays out while it is unchanged, and then stops a commit
  *
- * Beside work, what it writes may follow from that work, as a lock file follows from its manifest. So nothing is
- * restored there, and such a new file stops a commit at once.
+ * Beside work, what it writes may follow from that work, as a lock file follows from its manifest. So such a new file
+ * stops a commit at once, and only a clean file that cannot follow from the work is restored.
  */
 import type { Buffer } from "node:buffer";
 import { join } from "node:path";
 import { isDeepStrictEqual } from "node:util";
 import { attempt } from "../../../../errors.ts";
 import { writeLeaf } from "../../../../git/checkout/checkout-write.ts";
+import { mergeBases } from "../../../../git/history/history.ts";
 import { readIndex, readSparseIndex } from "../../../../git/index/index-file.ts";
 import { expandTree } from "../../../../git/index/tree-leaves.ts";
 import { changedLeaves } from "../../../../git/index/write-tree.ts";
+import { treeOf } from "../../../../git/objects/commit.ts";
 import { listPaths } from "../../../../git/paths/path-quote.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 import { noteLocalData, noteUnignored, readUnignored } from "../../../../git/worktree/unignored.ts";
 import { fileComparison, headTree, unstagedChanges } from "../../../../git/worktree/status.ts";
 import { openWorkTree } from "../../../../git/worktree/work-tree.ts";
@@ -90,11 +93,20 @@ function editedIn(clone: Repository): string[] {
 export const hasUnstagedWork = (clone: Repository, cache: readonly string[]): boolean =>
   editedIn(clone).length > 0 || newFilesIn(clone, cache).length > 0;
 
-/** Whether the index differs from HEAD, as it also does in a conflict. */
-function hasStagedWork(clone: Repository): boolean {
+/** The paths at which the index differs from a tree, as it also does in a conflict. */
+function stagedSince(clone: Repository, tree: Oid): string[] {
   const index = readIndex(join(clone.gitDir, "index"), clone.objects);
-  const { leaves } = expandTree(clone.objects, headTree(clone), { known: index });
-  return changedLeaves(leaves, index.entries).length > 0;
+  const { leaves } = expandTree(clone.objects, tree, { known: index });
+  return changedLeaves(leaves, index.entries).map(({ path }) => path);
+}
+
+/** The paths that HEAD's unlanded commits change, with those that are staged. Null if the clone cannot tell. */
+function unlandedIn(clone: Repository, tip: Oid | null): string[] | null {
+  if (tip === null) return null;
+  return attempt(() => {
+    const [base] = mergeBases(clone.objects, tip, clone.head().oid!);
+    return base ? stagedSince(clone, treeOf(clone.objects, base)) : null;
+  }) ?? null;
 }
 
 const contentOf = (clone: Repository, path: string): Buffer | null =>
@@ -109,12 +121,12 @@ function saveVersion({ gitDir }: Repository, path: string, content: Buffer | nul
   });
 }
 
-function restoreTracked(clone: Repository, warn: Warn): void {
+function restoreTracked(clone: Repository, selects: (path: string) => boolean, warn: Warn): void {
   const index = indexOf(clone);
   const { files, objects, settings, attributes } = fileComparison(clone, clone.workTree!, index);
   // A file with a filter, as of Git LFS, cannot be written from the index.
   const changed = editedIn(clone).filter((path) =>
-    typeof attributes.of(path).get("filter") !== "string"
+    selects(path) && typeof attributes.of(path).get("filter") !== "string"
   );
   if (changed.length === 0) return;
   // Its user may have saved a file during the install, so no version is lost.
@@ -151,14 +163,17 @@ function reportTracked(
 /**
  * Call this before an install, and its result afterwards, whether it has passed or not.
  * @param locks the lock files that it may create
+ * @param unaffectedBy selects the files whose new content cannot follow from work on these paths
  * @returns a function that returns the new untracked paths
  */
 export function watchByProducts(
   clone: Repository,
-  { cache, locks, hasCommits }: {
+  { cache, locks, hasCommits, tip, unaffectedBy }: {
     readonly cache: readonly string[];
     readonly locks: readonly string[];
     readonly hasCommits: boolean;
+    readonly tip: Oid | null;
+    readonly unaffectedBy: (work: readonly string[]) => (path: string) => boolean;
   },
   warn: Warn,
 ): () => string[] {
@@ -169,12 +184,20 @@ export function watchByProducts(
   const edits = new Map(
     [...editedIn(clone), ...conflicted].map((path) => [path, contentOf(clone, path)]),
   );
-  const isBesideWork = hasCommits || edits.size > 0 || hasStagedWork(clone) ||
-    newFilesIn(clone, [...USUAL_FOLDERS, ...cache]).length > 0;
+  const uncommitted = new Set([
+    ...edits.keys(),
+    ...stagedSince(clone, headTree(clone)),
+    ...newFilesIn(clone, [...USUAL_FOLDERS, ...cache]),
+  ]);
+  const isBesideWork = hasCommits || uncommitted.size > 0;
+  const committed = hasCommits ? unlandedIn(clone, tip) : [];
+  const isUnaffected = committed === null
+    ? () => false
+    : unaffectedBy([...uncommitted, ...committed]);
 
   return () => {
+    restoreTracked(clone, (path) => !uncommitted.has(path) && isUnaffected(path), warn);
     if (isBesideWork) reportTracked(clone, edits, warn);
-    else restoreTracked(clone, warn);
     const files = openWorkTree(clone.workTree!);
     const added = untrackedIn(clone, []).filter((path) => !before.has(path));
     const newLocks = exposedAmong(clone, added.filter((path) => locks.includes(path)));

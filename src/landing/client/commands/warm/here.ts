@@ -40,6 +40,7 @@ export async function warmHere(context: Call<WarmDocument>): Promise<WarmDocumen
   const { steps, report } = await installHere(clone, { ...config, sandbox }, {
     ...{ signal, warn, onStart: (command) => progress.line(`running ${command}`) },
     hasCommits: !isOnBranch,
+    tip,
     state: attempt(() => context.stateDirectory) ?? null,
     url: attempt(() => originUrl(clone, context.remote)) ?? null,
     onOutput: (chunk) => progress.stream(decoder.decode(chunk, { stream: true })),

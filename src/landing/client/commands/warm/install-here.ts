@@ -11,6 +11,7 @@
 import process from "node:process";
 import type { Env } from "../../../../git/config/config-sources.ts";
 import type { Repository } from "../../../../git/repository/repository.ts";
+import type { Oid } from "../../../../git/types.ts";
 import {
   takeWorktreeLock,
   watchSilence,
@@ -37,7 +38,7 @@ import { linkWarnings } from "../../call/lock-files.ts";
 import { watchByProducts } from "./by-products.ts";
 import { fingerprintOf, type InstallRecord, readRecord, stateOf, writeRecord } from "./record.ts";
 import { sealedCheckouts } from "./sealed-checkouts.ts";
-import { hasPackages, placeIn, type Step, stepsOf } from "./steps.ts";
+import { hasPackages, placeIn, type Step, stepsOf, unaffectedBy } from "./steps.ts";
 
 export type StepReport = NonNullable<WarmDocument["here"]>["steps"][number];
 
@@ -48,6 +49,8 @@ export interface HereOptions {
   readonly signal: AbortSignal;
   /** The worktree has unlanded commits, to which the files that the install writes may belong. */
   readonly hasCommits: boolean;
+  /** The clone's copy of the branch, which tells what those commits change. */
+  readonly tip?: Oid | null;
   /** Changes to the commands' environment. */
   readonly env?: Env;
   readonly onOutput?: OnOutput;
@@ -173,8 +176,14 @@ async function runSteps(
   }
 
   const locks = installs.flatMap(locksOf).map(byteString);
-  const { hasCommits, warn } = options;
-  const tidy = watchByProducts(clone, { cache: cache ?? [], locks, hasCommits }, warn);
+  const { hasCommits, tip = null, warn } = options;
+  const tidy = watchByProducts(clone, {
+    cache: cache ?? [],
+    locks,
+    hasCommits,
+    tip,
+    unaffectedBy: (work) => unaffectedBy(placeIn(clone), setup!, work),
+  }, warn);
   let isCopied = false;
   try {
     for (const step of due) {
