@@ -42,6 +42,32 @@ overOne("https", "scrub takes secrets out of every unlanded commit", async (make
   }
 });
 
+scenario("a scrubbed file that may be work comes back, but only past the guard", async () => {
+  const { origin, ada, files } = newWorld();
+  write(ada.dir, "my app/.env.test", "MODE=testing\n");
+  write(ada.dir, ".env", "A=private\n");
+  write(ada.dir, "work", "1\n");
+  await follow(ada, (await refusal(ada, ["submit", "-m", "Work"])).details.command);
+  write(ada.dir, "work", "2\n");
+  const { warnings } = await runJson(ada, ["commit", "-m", "More"]);
+  const add = /List it in \.gitignore\. Only if .* run: (.*)/.exec(warnings.join("\n"))[1];
+  await follow(ada, `cd 'my app'; PATH=/nowhere; ${add}`);
+  const { details } = await refusal(ada, ["submit"]);
+  assert.deepEqual(details.findings.map(({ path }) => path), ["my app/.env.test"]);
+  await follow(ada, details.allowCommand);
+  assert.deepEqual(files(), ["my app/.env.test", "work"]);
+  assert.ok(!holds(origin.dir, "A=private"));
+});
+
+scenario("a guard that only warns gives no command that adds a possible secret", async () => {
+  const { ada } = newWorld({ secrets: { guard: "warn" } });
+  agentCommit(ada, { ".env.test": "MODE=testing\n", work: "1\n" });
+  await runJson(ada, ["scrub"]);
+  write(ada.dir, "work", "2\n");
+  const { warnings } = await runJson(ada, ["commit", "-m", "More"]);
+  assert.deepEqual(warnings, ["left out .env.test (an environment file). List it in .gitignore."]);
+});
+
 scenario("a finding can be accepted, and a path of fixtures allowed", async () => {
   const { ada, files } = newWorld({ secrets: { guard: "refuse", allow: ["fixtures/"] } });
   write(ada.dir, "fixtures/.env", SOURCE);
