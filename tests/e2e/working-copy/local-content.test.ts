@@ -42,6 +42,16 @@ test("a new file in the place of a moved one lands once it is added", () =>
     assert.equal(git(origin, "show", "main:old", "main:new"), "shim\nStart");
   }));
 
+test("a private file beside its staged template stops a commit, although it looks like a move", () =>
+  withWorld(async ({ ada, origin }) => {
+    await ada("save Start local; git push; cp local template; git add template");
+    // An editor replaces the file, so it is as new as one at the old path of a move.
+    await ada("git rm -q --cached local; echo private > saved; mv saved local");
+    assert.match(await ada("agentq submit -m Template", 2), /removal of local is staged/);
+    await ada("echo local >> .gitignore; agentq submit -m Template");
+    assert.equal(git(origin, "ls-tree", "--name-only", "main", "local", "template"), "template");
+  }));
+
 test("a bit that only the index has stops a commit, and otherwise the file's mode decides", () =>
   withWorld(async ({ ada, origin }) => {
     const mode = () => git(origin, "ls-tree", "main", "run").slice(0, 6);
