@@ -16,6 +16,8 @@ export const TASK_STATUS: Descriptions = {
   checksIgnored: "weave landed it, which does not run the checks in `agentq.json`.",
   ticket: "The ticket that says what has become of it.",
   reason: "The reason of that ticket's result, or null while it waits.",
+  feedback:
+    "What the next agent needs, as text without agentq's commands: the failed check's report, the conflicts, the gate's findings or the requested changes. Only `status N` and `status --key` have it, while that ticket is refused or blocked, also during a repair.",
   endedAt: "When that result was recorded, in milliseconds since 1970.",
   updatedAt:
     "When the task was last queued, got a result, or was cancelled or reverted, in milliseconds since 1970.",

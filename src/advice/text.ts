@@ -58,6 +58,16 @@ export function keepFlags({ text, commands }: Advice, flags: Flags): Advice {
 export const spellAdvice = (written: Advice, reader: Flags): string =>
   keepFlags(written, reader).text;
 
+/** The text without the lines on which a command is recorded. So a writer keeps facts off those lines. */
+export function withoutCommands({ text, commands }: Advice): string {
+  let end = 0;
+  return text.split("\n").filter((line) => {
+    const start = end;
+    end += line.length + 1;
+    return !commands.some(({ at }) => at >= start && at < end);
+  }).join("\n");
+}
+
 /** The options of an error that a lander may publish, or of an error code, whose hint suggests commands. */
 export function hintOf(
   { text, commands }: Advice,

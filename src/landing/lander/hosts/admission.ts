@@ -46,7 +46,7 @@ export function createAdmission(target: Target): Admission {
     if (config.hosted === null || !await isBlocked(fresh)) return null;
     if (!fresh && !await isBlocked(true)) return null;
     return refusal(
-      advice`${branch} takes only approved pull requests. Push your branch, open a pull request, and run ${
+      advice`${branch} takes only approved pull requests.\nPush your branch, open a pull request, and run ${
         command("submit", { pr: "NUMBER" })
       } once it is approved.`,
     );

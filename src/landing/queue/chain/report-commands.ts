@@ -1,7 +1,7 @@
 /** How a result stores the commands that its report suggests, and how a reader gets them back. */
 import * as z from "zod/mini";
 import { type CommandName, type Flags, KEPT_FLAGS } from "../../../advice/command.ts";
-import { type Advice, keepFlags, spellAdvice } from "../../../advice/text.ts";
+import { type Advice, keepFlags, spellAdvice, withoutCommands } from "../../../advice/text.ts";
 import { reportTail, type Result, type Ticket } from "./messages.ts";
 
 const words = z.array(z.string());
@@ -39,4 +39,9 @@ export const suggestsCommand = (result: Result, name: CommandName): boolean =>
 /** The report, with the reader's flags in its commands. Those that this version does not know stay as written. */
 export function reportFor(result: Result, reader: Flags): string {
   return spellAdvice({ text: result.report ?? "", commands: storedCommands(result) }, reader);
+}
+
+/** The report for somebody who edits the change, and does not run agentq. */
+export function reportWithoutCommands(result: Result): string {
+  return withoutCommands({ text: result.report ?? "", commands: storedCommands(result) });
 }

@@ -12,6 +12,7 @@ import { documentOfResult } from "../../../reports/documents/documents.ts";
 import { flagsForNumbers } from "../../submission/sharing/lookup.ts";
 import { commandOf } from "../../../clone/tasks/refusal/table.ts";
 import type { TaskStatusDocument } from "../../../clone/tasks/ledger/schema.ts";
+import { feedbackOn } from "./feedback.ts";
 import { findKey, type FoundTask } from "./find-key.ts";
 import { tasksOfResults } from "./task-documents.ts";
 
@@ -42,8 +43,10 @@ export async function run(
 async function report(
   { call: context, session, task }: FoundTask<TaskStatusDocument>,
 ): Promise<TaskStatusDocument> {
+  const feedback = await feedbackOn(context, session, task);
   const document = {
     ...task,
+    ...(feedback !== null && { feedback }),
     onBranch: await isOnBranch(context, session, task),
     command: await commandHere(context, session, task),
   };

@@ -17,6 +17,7 @@ export const taskStatusDocument = z.object({
   checksIgnored: z.optional(z.boolean()),
   ticket: count,
   reason: z.nullable(z.string()),
+  feedback: z.optional(z.string()),
   endedAt: z.nullable(z.number()),
   updatedAt: z.number(),
   title: z.string(),
