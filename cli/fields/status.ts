@@ -24,6 +24,8 @@ export const STATUS: Descriptions = {
     "What keeps work from landing until somebody acts, whatever `--limit` is. All has landed or been given up if this is empty and `complete` is true.",
   "problems.code":
     "The kind of problem. `needs-` is followed by the `needs` of an open task. `undelivered`, `ticket-lost`, `outbox-unreadable`, `job-failed` and `job-waiting` concern only this machine. `task-ended` and `task-elsewhere` are for a task of this worktree that somebody has cancelled or reverted, or that has stopped on another branch.",
+  "problems.needsPerson":
+    "False while an agent is repairing it, or may still do so: during a claim, or the ten minutes of a waiting author or of the agent that was asked to repair the branch. A task that waits for another shares its answer.",
   "problems.message": "What is wrong, in words that may change.",
   "problems.command": "The next command. Run it in a clone.",
   "problems.hint": "The advice that the text prints below the message.",

@@ -143,11 +143,14 @@ type Sample = [value: number | null, labels?: Readonly<Record<string, string>>];
 export function prometheusText(stats: StatsDocument, { problems }: StatusDocument): string {
   const quantiles = (ms: StatsDocument["waitMs"]): Sample[] =>
     ms ? [[ms.median / 1000, { percentile: "50" }], [ms.p95 / 1000, { percentile: "95" }]] : [];
+  const byCode = (some: StatusDocument["problems"]): Sample[] =>
+    PROBLEM_CODES.map((code) => [some.filter((one) => one.code === code).length, { code }]);
   const metrics: [name: string, help: string, samples: Sample[]][] = [
+    ["problems", "What keeps work from landing, by kind.", byCode(problems)],
     [
-      "problems",
-      "What keeps work from landing, by kind.",
-      PROBLEM_CODES.map((code) => [problems.filter((one) => one.code === code).length, { code }]),
+      "problems_needing_person",
+      "The problems that no agent is repairing or may still repair, by kind.",
+      byCode(problems.filter(({ needsPerson }) => needsPerson)),
     ],
     ["waiting_tickets", "Tickets without a result.", [[stats.waiting]]],
     [

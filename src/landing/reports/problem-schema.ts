@@ -28,6 +28,7 @@ export const PROBLEM_CODES = [
 // cli/fields/status.ts describes the fields.
 export const problemSchema = z.object({
   code: z.enum(PROBLEM_CODES),
+  needsPerson: z.boolean(),
   message: z.string(),
   command: z.string(),
   hint: z.string(),

@@ -148,7 +148,10 @@ projectStory(
     await job(next().replace("https://HOST/app.git", url));
     assert.deepEqual(lines(), ["login"]);
     assert.match(await ada(next().replace("show 7", "show 0")), /ticket 0: landed/);
-    assert.match(await ada(`${next()}\ncat agentq.prom`), /^agentq_landing_problems\S* 0$/m);
+    assert.match(
+      await ada(`${next()}\ncat agentq.prom`),
+      /^agentq_landing_problems_needing_person\S* 0$/m,
+    );
   },
 );
 

@@ -1,6 +1,7 @@
 /** The `feedback` of `status N` and `status --key`. */
 import assert from "node:assert/strict";
 import { dirname } from "node:path";
+import { serveGit } from "../../git/transport-http/server.ts";
 import { git } from "../../helpers/git.ts";
 import { agentCommit, makeAgent, runJson } from "../harness/agent.ts";
 import { makeOrigin, pushOutside } from "../harness/origin.ts";
@@ -40,8 +41,16 @@ scenario("feedback names a conflict and its cause, also without a clone", async 
     /\n {2}a\.txt \(content, lines .*\na\.txt was changed by task 0 "Say first"\.$/,
   );
   assert.doesNotMatch(feedback, /agentq/);
-  const args = ["status", "--key", "late", "--remote", origin.url];
-  assert.equal((await runJson(first, args, 0, { cwd: dirname(first.dir) })).feedback, feedback);
+  const server = await serveGit(dirname(origin.dir));
+  try {
+    const shallow = makeAgent(origin, { clone: ["--depth", "1"] });
+    const args = ["status", "--key", "late", "--remote", `${server.url}/origin.git`];
+    for (const cwd of [shallow.dir, dirname(shallow.dir)]) {
+      assert.equal((await runJson(shallow, args, 0, { cwd })).feedback, feedback);
+    }
+  } finally {
+    await server.close();
+  }
   assert.equal(await feedbackOf(first, "early"), undefined);
 });
 

@@ -70,6 +70,7 @@ scenario(
     const { stdout } = await run(other, ["stats", "--prometheus"]);
     assert.match(stdout, /^agentq_landing_problems\{.*code="needs-repair"\} 1$/m);
     assert.match(stdout, /^agentq_landing_problems\{.*code="paused"\} 0$/m);
+    assert.match(stdout, /^agentq_landing_problems_needing_person\{.*code="needs-repair"\} 0$/m);
 
     await follow(other, "needs-repair");
     await follow(author, "needs-repair");

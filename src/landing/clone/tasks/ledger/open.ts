@@ -8,7 +8,7 @@ import { isUnfinished, type Ledger, ledgerOf, newestTicket, type SharedTask } fr
 import type { LedgerOptions, QueueView } from "./read.ts";
 
 /** For this long after a refusal, `reopen --next` leaves a task to a submitter that may be waiting. */
-const AUTHORS_TURN_MS = 10 * 60_000;
+export const AUTHORS_TURN_MS = 10 * 60_000;
 
 export const parentIn = (
   { tasks }: Pick<Ledger, "tasks">,
@@ -47,6 +47,15 @@ export function reservedUntil(task: SharedTask, now: number): number | null {
 export function isResting(task: SharedTask, now: number): boolean {
   const { claim } = task;
   return !!claim && claim.until <= now && reservedUntil(task, now) === claim.retryAt;
+}
+
+/** Whether an agent is repairing the task, or may still do so. One that waits for the task below it shares that one's answer. */
+export function isWithAgent(ledger: Ledger, task: SharedTask, now: number): boolean {
+  const deciding = ledger.taskOf(task.carrier ?? -1) ?? task;
+  if (deciding.state === "waiting") return true;
+  if (reservedUntil(deciding, now) !== null && !isResting(deciding, now)) return true;
+  const parent = deciding.needs === "parent" ? parentIn(ledger, deciding) : undefined;
+  return parent !== undefined && parent.number < task.number && isWithAgent(ledger, parent, now);
 }
 
 /** The refs that tasks are derived from, apart from the lock with its cancellations. */
