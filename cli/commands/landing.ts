@@ -3,6 +3,7 @@ import { taskOrTicketName } from "../../src/landing/client/commands/presentation
 import { spell } from "../../src/advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import { stateFlags } from "../../src/landing/client/call/context.ts";
+import { assertTaskOrKey } from "../../src/landing/client/call/key.ts";
 import type { CallOptions, Client } from "../../src/landing/client/commands/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import { sourceOf } from "../args/settings.ts";
@@ -96,8 +97,10 @@ export const flush: CommandModule = command(async ({ context, client, flags, opt
 
 export const cancel: CommandModule = command(async ({ client, args, options, print, describe }) => {
   let needsChanges = false;
-  const document = await client.cancel(ticketOrTask(args[0]), {
-    ...options,
+  const { key, ...rest }: { key?: string } = options;
+  assertTaskOrKey(args[0], key);
+  const document = await client.cancel(key === undefined ? ticketOrTask(args[0]) : { key }, {
+    ...rest,
     onResult: (_, details) => void (needsChanges = details.needsChanges === true),
   });
   if (document.schema === "agentq.result/1") {

@@ -4,6 +4,7 @@ import { Buffer } from "node:buffer";
 // The SDK needs the full build of zod, whose schemas can describe themselves as JSON Schema.
 import * as z from "zod";
 import { AgentqError } from "../../src/errors.ts";
+import { assertTaskOrKey } from "../../src/landing/client/call/key.ts";
 import type { Client, ClientOptions } from "../../src/landing/client/commands/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import type { Flags } from "../args/spec.ts";
@@ -193,8 +194,10 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
         "Your unfinished work is kept, and comes back afterwards.",
       inputSchema: z.strictObject({
         task: task.optional(),
+        key,
         next: optionalFlag("Take over the oldest task that needs a repair."),
         revive: optionalFlag("Only if the user wants a cancelled task after all."),
+        takeOver: optionalFlag("Only if you know that the agent which repairs it is gone."),
         carry: optionalFlag("Bring a draft's changes into the current task."),
         abort: optionalFlag("Go back without a repair instead."),
         with: z.int().nonnegative().optional().describe(
@@ -217,12 +220,13 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
       name: "abandon",
       description: "Give up one task: cancel its ticket, and take its change out of the work tree.",
       inputSchema: z.strictObject({
-        task,
+        task: task.optional(),
+        key,
         keepAbove: optionalFlag("Queue the tasks that are stacked on it again, without it."),
         withAbove: optionalFlag("Give those tasks up too."),
       }),
       annotations: { idempotentHint: true },
-      run: ({ task, ...input }, _, options) => client.abandon(task, { ...input, ...options }),
+      run: ({ task, ...input }, _, options) => client.abandon(task!, { ...input, ...options }),
     }),
     tool({
       name: "status",
@@ -261,9 +265,16 @@ export function toolsOf(client: Client, flags: Flags): Tool[] {
     tool({
       name: "cancel",
       description: "End a task for every clone. If it has landed, its result is returned.",
-      inputSchema: z.strictObject({ ticket, reason: optionalText("Why, for the task's author.") }),
+      inputSchema: z.strictObject({
+        ticket: ticket.optional(),
+        key,
+        reason: optionalText("Why, for the task's author."),
+      }),
       annotations: { idempotentHint: true },
-      run: ({ ticket, reason }, _, options) => client.cancel(ticket, { reason, ...options }),
+      async run({ ticket, key, reason }, _, options) {
+        assertTaskOrKey(ticket, key);
+        return await client.cancel(ticket ?? { key: key! }, { reason, ...options });
+      },
     }),
     tool({
       name: "sync",

@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { git } from "../../helpers/git.ts";
 import { releasedBinary } from "../../helpers/released.ts";
 import { scenario } from "../harness/scenario.ts";
+import { hintAfter } from "../shared-tasks/steps.ts";
 import {
   add,
   assertOnlyMessageConflicts,
@@ -130,8 +131,12 @@ for (const isAbandoned of [false, true]) {
         await box(`${RESOLVE}; test -s .git/shallow; git fsck`);
         if (isAbandoned) {
           await ada(`agentq sync --abort; ${ABANDON_BELOW}`);
-          assert.match(await box("agentq wait", 1), /contains a cancelled ticket/);
+          const stopped = await box("agentq wait", 1);
+          assert.match(stopped, /contains a cancelled ticket/);
           assert.deepEqual(landed(), ["full limit", "apple"]);
+          const reopened = await box(hintAfter("To land task 3 without that work", stopped));
+          await box(`${hintAfter("Then run", reopened)}; agentq wait`);
+          assert.deepEqual(landed(), WITHOUT_BELOW);
         } else {
           await box("agentq wait");
           assert.deepEqual(landed(), BOTH);

@@ -1,4 +1,5 @@
-/** The limits of a job's key. */
+/** Validates a job's key. */
+import { spell } from "../../../advice/spell.ts";
 import { AgentqError } from "../../../errors.ts";
 
 const MAX_KEY = 200;
@@ -13,4 +14,12 @@ export function assertValidKey(key: string | undefined): void {
       hint: "Use the job's id as its key.",
     },
   );
+}
+
+/** @throws `usage` unless exactly one of the two is given */
+export function assertTaskOrKey(task: unknown, key: unknown): void {
+  if ((task === undefined) !== (key === undefined)) return;
+  throw new AgentqError("usage", "name a task either by its number or by its key", {
+    hint: `Give exactly one of the two. To list the tasks, run ${spell("status")}`,
+  });
 }

@@ -45,6 +45,8 @@ const claimSchema = z.looseObject({
   until: z.number(),
   /** How often other clones have taken the task over. */
   takeovers: count,
+  /** The holders that have lost their claim on this ticket to `reopen --take-over`. */
+  takenFrom: z.optional(z.array(z.string())),
   /** How many take-overs ended without a repair, and until when `reopen --next` leaves the task alone after the last. */
   aborts: z.optional(count),
   retryAt: z.optional(z.number()),

@@ -21,11 +21,14 @@ import { isFenced } from "../../../../clone/enqueue/fence.ts";
 import { pushClaims, repairClaim, rivalClaim } from "../../../submission/sharing/claims.ts";
 import { overtakingOf, vetoOf } from "../../../submission/sharing/objections.ts";
 import { describeTask, labelOf, quoteTitle, wordsFor } from "../../../../clone/tasks/naming.ts";
+import { markSeen } from "../../../../clone/tasks/events.ts";
 import { successorOf } from "../../../../clone/tasks/position.ts";
 import {
   awaitsChanges,
   canLand,
+  findTasks,
   hasUnseenRefusal,
+  isCalledOff,
   isOpen,
   isVetoed,
   lastTicket,
@@ -55,10 +58,11 @@ import {
   RESOLVE,
 } from "../shared/document.ts";
 import { ANY_BRANCH, findTask, inQueueOf, matchingTasks, taskOrTicket } from "../shared/find.ts";
+import { type Named, taskWithKey } from "../shared/keyed.ts";
 import { planRestore, restore, withOwnCommit } from "./restore.ts";
 import type { TaskDocument } from "../shared/schemas.ts";
 import { stoppedAttempt } from "./stopped-attempt.ts";
-import { refusalOf, takeNamed, takeNext, withBriefing } from "./take-over.ts";
+import { importLowest, refusalOf, takeNamed, takeNext, withBriefing } from "./take-over.ts";
 import { endRepairs, openTaskQueue, withdraw } from "../shared/withdraw.ts";
 import { fetchTip, isAtOrAbove, openWorktree, type Worktree } from "../shared/worktree.ts";
 import { resolveWith } from "./resolve.ts";
@@ -70,9 +74,11 @@ import { hasLostBranch, lostBranchError, lowestOpen } from "../../../../clone/ta
 
 export const OPTIONS = z.object({
   task: z.optional(taskOrTicket),
+  key: z.optional(z.string()),
   abort: flag,
   next: flag,
   revive: flag,
+  takeOver: flag,
   carry: flag,
   with: z.optional(integer(0)),
 });
@@ -83,10 +89,16 @@ export const COLLECTS_WARNINGS = true;
 
 export function run(
   context: Context,
-  { task: wanted, abort, next, revive, carry, with: other }: z.output<typeof OPTIONS>,
+  options: z.output<typeof OPTIONS>,
 ): Promise<TaskDocument> {
-  if ([abort, next, wanted !== undefined].filter(Boolean).length !== 1) {
-    throw new AgentqError("usage", "reopen needs either a task, --next or --abort", {
+  const { task: wanted, key, abort, next, revive, takeOver, carry, with: other } = options;
+  if ([abort, next, wanted !== undefined, key !== undefined].filter(Boolean).length !== 1) {
+    throw new AgentqError("usage", "reopen needs either a task, --key, --next or --abort", {
+      hint: `To list the tasks, run ${spell("status")}`,
+    });
+  }
+  if (takeOver && (abort || next)) {
+    throw new AgentqError("usage", "--take-over needs a task or --key", {
       hint: `To list the tasks, run ${spell("status")}`,
     });
   }
@@ -103,23 +115,32 @@ export function run(
         (task) => inQueueOf(context, task, (call) => reopenTask(call, task.name, { isNext: true })),
       );
     }
-    if (wanted === undefined) return abortRepair(context);
+    if (abort) return abortRepair(context);
     if (draft) return carry ? carryDraft(context, draft) : reopenDraft(context, draft);
-    const isOthers = typeof wanted === "number" && matchingTasks(context, wanted).length === 0;
-    const task = isOthers ? await takeNamed(context, wanted) : findTask(context, wanted);
+    const { task, isOthers, isExact } = key === undefined
+      ? await taskNamed(context, wanted!)
+      : await taskWithKey(context, key, importLowest);
     return inQueueOf(context, task, async (call) => {
       const resolving = other === undefined || isOthers
         ? null
         : await resolveWith(call, task.name, other);
-      return resolving ?? await reopenTask(call, task.name, { revive });
+      // The caller knows nothing about the agent of a task below.
+      return resolving ??
+        await reopenTask(call, task.name, { revive, takeOver: takeOver && isExact });
     });
   });
+}
+
+async function taskNamed(context: Context, wanted: string | number): Promise<Named> {
+  const isOthers = typeof wanted === "number" && matchingTasks(context, wanted).length === 0;
+  const task = isOthers ? await takeNamed(context, wanted) : findTask(context, wanted);
+  return { task, isOthers, isExact: findTasks([task], wanted).length > 0 };
 }
 
 async function reopenTask(
   context: Context,
   name: string,
-  { revive = false, isNext = false },
+  { revive = false, takeOver = false, isNext = false },
 ): Promise<Outcome> {
   const store = tasksOf(context);
   // The push opens beside the reads, and reports an error of that itself.
@@ -141,8 +162,13 @@ async function reopenTask(
   if ((isOthers || isNext) && taskState(task) === "waiting" && !isDoomed) throw stillQueued(task);
   if (hasLostBranch(task, session)) {
     await moveToDefaultBranch(context, session, task);
-    return await inQueueOf(context, store.get(name)!, (call) => reopenTask(call, name, {}));
+    return await inQueueOf(
+      context,
+      store.get(name)!,
+      (call) => reopenTask(call, name, { takeOver }),
+    );
   }
+  await acceptEndingsBelow(context, task);
   refuseBlocked(store.list(), task);
 
   const worktree = await openWorktree(context);
@@ -150,7 +176,7 @@ async function reopenTask(
   if (isOthers) identityLine(repository.config, "author");
   const isNews = isOthers || isNext || hasUnseenRefusal(task);
   const refusal = isNews ? await refusalOf(context, session, task) : {};
-  const claim = repairClaim(context, session, task, !isNext);
+  const claim = repairClaim(context, session, task, { isNamed: !isNext, takeOver, revive });
   const claimsLater = !isOthers && await mayClaimLater(context, session, task);
   // The branch comes beside the claim's push. Whoever needs it meets a failure of the fetch again.
   const fetching = fetchTip(context, branch, session);
@@ -167,7 +193,7 @@ async function reopenTask(
       by: { isDefault: session.queue.isDefault === true },
     });
   const isResumed = isBeingRepaired(worktree, task) && !isUntouched(worktree);
-  const moved = isResumed ? [] : await checkOut(worktree, task, branch, () => fetching);
+  const moved = isResumed ? [] : await checkOut(worktree, task, branch, () => fetching, takeOver);
   if (!isResumed || task.mark !== "reopened") await mark();
   const after = await withdraw(context, session, name, claimsLater ? claim : undefined)
     .catch(async (error) => {
@@ -252,21 +278,35 @@ function stillQueued(task: Task): AgentqError {
   );
 }
 
+/** Another clone's task that was cancelled is not this agent's to give up. The repair leaves it out. */
+async function acceptEndingsBelow(context: Context, task: Task): Promise<void> {
+  const store = tasksOf(context);
+  for (const below of tasksBelow(store.list(), task)) {
+    if (below.worktree !== ELSEWHERE || !isOpen(below) || !isCalledOff(below)) continue;
+    await markSeen(store, below);
+    context.progress.line(`${describeTask(below)} was cancelled, so its change is left out`);
+  }
+}
+
 /** Its merge would show the conflicts of the task below, and its ticket could not land. @throws `earlier-work` */
 function refuseBlocked(tasks: readonly Task[], task: Task): void {
   const below = tasksBelow(tasks, task).findLast((one) =>
     isOpen(one) && !["waiting", "unqueued"].includes(taskState(one))
   );
   if (below === undefined) return;
+  const stacked = `${describeTask(task)} is stacked on ${describeTask(below)}`;
+  if (isVetoed(below)) {
+    const { hint, details } = vetoOf(below);
+    throw new AgentqError("earlier-work", `${stacked}, which must not land`, { hint, details });
+  }
   const command = spell("reopen", ANY_BRANCH, ...wordsFor(below));
+  const abandon = spell("abandon", { keepAbove: true }, ANY_BRANCH, ...wordsFor(below));
+  const orGiveUp = below.worktree === ELSEWHERE ? "" : `. To give it up, run ${abandon}`;
   throw new AgentqError(
     "earlier-work",
-    `${describeTask(task)} is stacked on ${describeTask(below)}, which is ${taskState(below)}`,
+    `${stacked}, which is ${taskState(below)}`,
     {
-      hint: `To repair that task first, run ${command}. ` +
-        `To give it up, run ${
-          spell("abandon", { keepAbove: true }, ANY_BRANCH, ...wordsFor(below))
-        }`,
+      hint: `To repair that task first, run ${command}${orGiveUp}`,
       details: { command },
     },
   );
@@ -278,12 +318,13 @@ async function checkOut(
   task: Task,
   branch: string,
   fetchBranch: () => ReturnType<typeof fetchTip>,
+  isTakeOver: boolean,
 ): Promise<TaskDocument["conflicts"]> {
   const { context, copies } = opened;
   const edited = editedCopyOf(copies, task);
   const worktree = { ...opened, position: aboveCopies(opened.position, copies, edited) };
   const left = await leftBehind(worktree);
-  const attempt = left && stoppedAttempt(worktree, task, left);
+  const attempt = left && stoppedAttempt(worktree, task, left, isTakeOver);
   const keep = attempt?.backup ?? left;
   const detour = attempt
     ? detourFor({ ...worktree, position: attempt.below }, task, undefined)

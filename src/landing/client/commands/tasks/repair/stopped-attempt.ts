@@ -1,4 +1,4 @@
-/** A job's retry that was stopped for requested changes is another version of that task, and not work to come back to. */
+/** A job's retry that was stopped for requested changes, or by a dead agent's claim, is another version of that task, and not work to come back to. */
 import { commitInfo } from "../../../../../git/history/history.ts";
 import type { Oid } from "../../../../../git/types.ts";
 import type { Position } from "../../../../clone/tasks/position.ts";
@@ -19,9 +19,11 @@ export function stoppedAttempt(
   { repository, position, notes: { refusedKey } }: Worktree,
   task: Task,
   { files }: Draft,
+  isTakeOver: boolean,
 ): StoppedAttempt | undefined {
   const { head } = position;
-  const isAttempt = refusedKey && sentBackTicket(task) && refusedKey.key === task.flags.key &&
+  const isAttempt = refusedKey && (sentBackTicket(task) || isTakeOver) &&
+    refusedKey.key === task.flags.key &&
     refusedKey.commits.at(-1) === head && files === headTree(repository);
   const [start] = isAttempt ? commitInfo(repository.objects, refusedKey.commits[0]!).parents : [];
   return start === undefined ? undefined : {

@@ -51,8 +51,18 @@ async function takeFromQueue(context: Context, ticket: number): Promise<Task> {
   const session = await openTaskQueue(context);
   await assertBranchIsClear(context, session.queue, { about: "number" });
   await assertNumberStands(context, session, ticket);
-  const { ledger, task: named } = await findInLedger(context, session, ticket);
-  const line = new Set([ledger.taskOf(named.carrier ?? ticket)!]);
+  const { ledger, task } = await findInLedger(context, session, ticket);
+  return await importLowest(context, session, ledger, task);
+}
+
+/** Records the task, and returns it or the one below it that has to be repaired first. */
+export async function importLowest(
+  context: Context,
+  session: LandingSession,
+  ledger: Ledger,
+  named: SharedTask,
+): Promise<Task> {
+  const line = new Set([named.carrier === undefined ? named : ledger.taskOf(named.carrier)!]);
   for (const task of line) {
     const parent = parentIn(ledger, task);
     if (task.needs === "parent" && parent && parent.state !== "waiting") {
