@@ -34,9 +34,11 @@ test("exactly the listed flags are command-line only, and help says so", () => {
   );
   assert.deepEqual(only.sort(), [
     "abandon --keep-above",
+    "abandon --key",
     "abandon --with-above",
     "approve --key",
     "approve --yes",
+    "cancel --key",
     "cancel --reason",
     "clone --depth",
     "commit --amend",
@@ -84,8 +86,10 @@ test("exactly the listed flags are command-line only, and help says so", () => {
     "queue work --pause-status",
     "reopen --abort",
     "reopen --carry",
+    "reopen --key",
     "reopen --next",
     "reopen --revive",
+    "reopen --take-over",
     "reopen --with",
     "resume --accept-tip",
     "revert --accept",

@@ -48,7 +48,7 @@ test("-n is short for --number", async () => {
 
 test("an unknown flag or command, or a wrong argument count, is a usage error", async () => {
   assert.match((await usage("submit", "--nope")).message, /--nope/);
-  assert.match((await usage("cancel")).message, /ticket/);
+  assert.match((await usage("clone")).message, /url/i);
   assert.match((await usage("status", "1", "extra")).message, /too many arguments/);
   assert.match((await usage("submit", "--title")).message, /argument missing/);
   assert.match((await usage("statuss")).hint, /status/);

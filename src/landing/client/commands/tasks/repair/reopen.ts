@@ -294,17 +294,12 @@ function refuseBlocked(tasks: readonly Task[], task: Task): void {
     isOpen(one) && !["waiting", "unqueued"].includes(taskState(one))
   );
   if (below === undefined) return;
-  const stacked = `${describeTask(task)} is stacked on ${describeTask(below)}`;
-  if (isVetoed(below)) {
-    const { hint, details } = vetoOf(below);
-    throw new AgentqError("earlier-work", `${stacked}, which must not land`, { hint, details });
-  }
   const command = spell("reopen", ANY_BRANCH, ...wordsFor(below));
   const abandon = spell("abandon", { keepAbove: true }, ANY_BRANCH, ...wordsFor(below));
   const orGiveUp = below.worktree === ELSEWHERE ? "" : `. To give it up, run ${abandon}`;
   throw new AgentqError(
     "earlier-work",
-    `${stacked}, which is ${taskState(below)}`,
+    `${describeTask(task)} is stacked on ${describeTask(below)}, which is ${taskState(below)}`,
     {
       hint: `To repair that task first, run ${command}${orGiveUp}`,
       details: { command },
