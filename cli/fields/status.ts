@@ -160,6 +160,12 @@ export const STATUS: Descriptions = {
   "nights.queue": "The job queue.",
   "nights.counts": "How many jobs of the night are in each state.",
   behind: "Set if this worktree lacks commits of the branch.",
+  unremovable: "Set if checks on this machine left files that agentq cannot remove.",
+  "unremovable.folders": "Largest first.",
+  "unremovable.folders.path": "Where it is.",
+  "unremovable.folders.bytes": "The size of what agentq can read.",
+  "unremovable.bytes": "Their sum.",
+  "unremovable.command": "Deletes them all.",
   recentTasks: "With `--watch`: the tasks of those results.",
   warnings: "The warnings of this call.",
 };

@@ -30,6 +30,13 @@ export function abridged(
   return items.slice(0, limit).join(separator) + more;
 }
 
+/** Formats a size for people: `512 B`, `4.0 KiB`, `1.5 GiB`. */
+export function formatBytes(bytes: number): string {
+  const units = ["KiB", "MiB", "GiB", "TiB"];
+  const index = units.findLastIndex((_, i) => bytes >= 1024 ** (i + 1));
+  return index < 0 ? `${bytes} B` : `${(bytes / 1024 ** (index + 1)).toFixed(1)} ${units[index]}`;
+}
+
 export const formatUsd = (usd: number): string => `$${usd.toFixed(2)}`;
 
 /** A time to the minute, such as `2026-03-01 at 14:05 UTC`. */

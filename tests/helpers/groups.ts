@@ -21,6 +21,10 @@ const GROUPS = {
     reason: "this user may not use FUSE on a loop device",
     probe: `test -w /dev/fuse && test -w "$(losetup -f)" && ${MOUNT}`,
   },
+  users: {
+    reason: "this user may not act as another one",
+    probe: 'chown 54321 "$0" && setpriv --bounding-set=-all --inh-caps=-all true',
+  },
   history: {
     reason: "this checkout lacks the commit of the last release",
     probe: `git cat-file -e ${LAST_RELEASE.commit}:package.json`,

@@ -206,7 +206,7 @@ scenario("doctor reports checkout directories that another user owns", async () 
   };
   assert.deepEqual([await statusWith(join(checkout, "out")), await statusWith(checkout)], [
     "warn",
-    "fail",
+    "warn",
   ]);
 });
 

@@ -7,11 +7,13 @@ import { basename, join } from "node:path";
 import { attempt } from "../../../errors.ts";
 import { namesIn } from "../../../git/files.ts";
 import { ownerLiveness, readLock } from "../../../git/transport/file/ref-lock.ts";
-import { emptyWorktree } from "../../../git/worktree/worktree-empty.ts";
+import { emptyWorktree, isWorktree } from "../../../git/worktree/worktree-empty.ts";
 import { takeWorktreeLock } from "../../../git/worktree/worktree-lock.ts";
 import { systemClock } from "../../../platform/clock.ts";
 import { randomBytes } from "../../../platform/hash.ts";
 import { isOrphan } from "../../queue/objects/owner.ts";
+import { setAside } from "./unremovable.ts";
+import { isSetAside } from "./unremovable-list.ts";
 
 export { recordOwner } from "../../queue/objects/owner.ts";
 
@@ -31,7 +33,7 @@ const SWEEP_MS = 2_000;
 
 type HasTime = () => boolean;
 
-function timeLimit(): HasTime {
+export function timeLimit(): HasTime {
   const end = systemClock.monotonic() + SWEEP_MS;
   return () => systemClock.monotonic() < end;
 }
@@ -97,6 +99,7 @@ function removeCheckouts(
 ): boolean {
   const entries = fs.readdirSync(pool, { withFileTypes: true });
   return entries.filter((entry) => entry.isDirectory()).map(({ name }) => {
+    if (isSetAside(name)) return false;
     const path = name.startsWith(REMOVED)
       ? join(pool, name)
       : isUnwanted(name) && retire(pool, name);
@@ -151,12 +154,15 @@ function removePool(pool: string): void {
   fs.rmdirSync(pool);
 }
 
-/** Removes a worktree that the caller holds. Returns false if anything remains. */
+/** Removes a worktree that the caller holds, and sets aside what cannot be removed. Returns false if anything remains. */
 export function removeCheckout(path: string, hasTime?: () => boolean): boolean {
   emptyWorktree(path, hasTime);
   try {
     if (!fs.lstatSync(path).isDirectory()) return false;
-    if (fs.readdirSync(path).some((name) => name !== ".git")) return false;
+    if (fs.readdirSync(path).some((name) => name !== ".git")) {
+      if (isWorktree(path) && (hasTime?.() ?? true)) setAside(path);
+      return false;
+    }
     fs.rmSync(join(path, ".git"), { force: true });
     fs.rmdirSync(path);
     return true;

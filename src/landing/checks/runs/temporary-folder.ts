@@ -4,11 +4,10 @@ import { dirname, join, resolve } from "node:path";
 import { attempt } from "../../../errors.ts";
 import { nodeOs } from "../../../platform/builtins.ts";
 import { errnoOf } from "../../../platform/fs/durable.ts";
-import { mountPoints } from "../../../platform/fs/mount.ts";
-import { byteString } from "../../../platform/fs/path-bytes.ts";
 import { hash, randomBytes } from "../../../platform/hash.ts";
 import { shellWord } from "../../../platform/process/shell-word.ts";
-import { realPath, removeCheckout } from "../checkouts/checkouts.ts";
+import { removeCheckout } from "../checkouts/checkouts.ts";
+import { hasMount, recordSetAside } from "../checkouts/unremovable.ts";
 import { quietly } from "../../../platform/quietly.ts";
 
 /** It is short, because the path of a Unix socket may have only about 100 bytes. */
@@ -68,15 +67,14 @@ export function sandboxPrelude(folder: string): string {
 }
 
 /** Also removes read-only folders. It leaves a folder that is another user's, or below which something is mounted. */
-export function removeFolder(folder: string): void {
+export function removeFolder(folder: string, state: string | null): void {
   quietly(() => {
     if (!isOwnFolder(folder)) return;
     if (quietly(() => fs.rmdirSync(folder))) return;
-    const below = byteString(`${realPath(folder)}/`);
-    if (mountPoints().some((point) => `${point}/`.startsWith(below))) return;
+    if (hasMount(folder)) return;
     fs.chmodSync(folder, 0o700);
     fs.rmSync(join(folder, ".git"), { recursive: true, force: true });
     fs.writeFileSync(join(folder, ".git"), "", { flag: "wx" });
-    removeCheckout(folder);
+    if (!removeCheckout(folder)) recordSetAside(state, [dirname(folder)]);
   });
 }

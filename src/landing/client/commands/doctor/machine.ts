@@ -17,7 +17,7 @@ import {
   withRemedy,
 } from "../../../clone/outbox/submissions.ts";
 import { type Check, check, failed } from "../../../setup/doctor/check.ts";
-import { execCheck, spaceCheck } from "../../../setup/doctor/disk.ts";
+import { execCheck, spaceCheck, unremovableChecks } from "../../../setup/doctor/disk.ts";
 
 function machineChecks(stateDirectory: string): Check[] {
   const probe = probeDirectory(stateDirectory);
@@ -93,7 +93,7 @@ export async function machineAndState(context: Context, hasClone: boolean): Prom
   } catch (error) {
     return [failed("state", error)];
   }
-  const checks = machineChecks(directory);
+  const checks = [...machineChecks(directory), ...unremovableChecks(directory)];
   if (!hasClone || context.repositoryOrNull()?.shallow.size) {
     checks.push(
       ...execCheck("state-exec", directory, "name another directory with --state or AGENTQ_STATE"),
