@@ -4,10 +4,11 @@ import { execFileSync } from "node:child_process";
 import fs from "node:fs";
 import { dirname, join } from "node:path";
 import { shellWord } from "../../../src/advice/shell-word.ts";
+import { writeCacheState } from "../../../src/landing/checks/runs/cache-state.ts";
 import { git, tempDir } from "../../helpers/git.ts";
 import { needs } from "../../helpers/groups.ts";
 import { agentCommit, makeAgent, run, runJson } from "../harness/agent.ts";
-import { checkoutOf } from "../harness/checkout.ts";
+import { checkoutGitDir, checkoutOf } from "../harness/checkout.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario } from "../harness/scenario.ts";
 
@@ -119,4 +120,17 @@ scenario("what remains of an unused checkout, or of a killed run, is named", asy
     fs.readdirSync(path)
   );
   assert.deepEqual(names.sort(), [".git", "out", "stale"]);
+});
+
+scenario("an installation of another user is dropped after an interrupted run", async () => {
+  const { agent, land, left } = project({
+    setup: { run: `test ! -e node_modules && ${leave("node_modules")}`, inputs: ["src/app"] },
+    verify: ["test -e node_modules/stale"],
+  });
+  await land();
+  await land();
+  assert.equal(await left(), undefined);
+  writeCacheState(checkoutGitDir(agent), "interrupted");
+  await land();
+  assert.equal((await left()).folders.length, 1);
 });
