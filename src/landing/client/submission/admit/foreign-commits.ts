@@ -18,6 +18,7 @@ import { upstreamOf } from "../../call/upstream.ts";
 import {
   addsOwn,
   areNamed,
+  type Foreign,
   fromElsewhere,
   ofSharedBranches,
   type Question,
@@ -166,18 +167,38 @@ async function findFromElsewhere(search: Search): Promise<Question | null> {
   ];
   const open = stillOpen(foreign, (oid) => answered.some((one) => holds(clone, one, oid)));
   if (open.length === 0) return null;
-  const confirmed = await unlandedAmong(search, open.map(({ commit }) => commit.oid));
+  let confirmed = await unlandedAmong(search, open.map(({ commit }) => commit.oid));
+  if (confirmed.length > 0 && (request.merge || request.flatten)) {
+    for (const tip of await tipsOfSources(search, open)) {
+      confirmed = await notReachedFrom(search, tip, confirmed);
+    }
+  }
   const commits = open.filter(({ commit }) => confirmed.includes(commit.oid));
   if (commits.length === 0) return null;
   const onNoBranch = { branches: [], lasting: [], bases: [] };
   return { about: "elsewhere", commits, areNamed: false, hasOwn: true, ...onNoBranch };
 }
 
-/** The clone's copy of the branch may be old, missing or cut off, so the origin has the last word. */
-async function unlandedAmong(
-  { admission: { context }, session, survey }: Search,
-  commits: readonly Oid[],
+/** The origin's tips of the branches that the commits were submitted to or begun on. A single-branch clone has no copies. */
+async function tipsOfSources(
+  { admission: { context, place }, session }: Search,
+  commits: readonly Foreign[],
 ): Promise<Oid[]> {
+  const { line } = readDeclared(context.repository(), context.remote);
+  const submittedTo = commits.flatMap(({ commit: { original: { source } } }) =>
+    source.is === "submitted" ? source.branch ?? session.queue.defaultBranch!.branch : []
+  );
+  const wanted = [...new Set([line, ...submittedTo])]
+    .filter((branch) => branch !== null && branch !== place.branch)
+    .map((branch) => `refs/heads/${branch}`);
+  if (wanted.length === 0) return [];
+  const { refs } = await session.origin.refs(wanted, context.signal);
+  return wanted.flatMap((ref) => refs.get(ref) ?? []);
+}
+
+/** The clone's copy of the branch may be old, missing or cut off, so the origin has the last word. */
+async function unlandedAmong(search: Search, commits: readonly Oid[]): Promise<Oid[]> {
+  const { admission: { context }, session, survey } = search;
   const clone = context.repository();
   try {
     const { provenance } = await survey();
@@ -187,12 +208,22 @@ async function unlandedAmong(
   } catch (error) {
     if (!isAgentqError(error, "object-missing", "unrelated-histories")) throw error;
   }
+  return await notReachedFrom(search, session.snapshot.tip!, commits);
+}
+
+/** Asks the origin which of the commits are not in the history of `tip`. */
+async function notReachedFrom(
+  { admission: { context }, session }: Search,
+  tip: Oid,
+  commits: readonly Oid[],
+): Promise<Oid[]> {
+  const clone = context.repository();
   const pending = new Set(newestOf(clone, commits));
   let [left, asked] = [[...commits], 0];
   for (const oid of pending) {
     if (!left.includes(oid) || ++asked > MAX_SET_ASIDE + 1) continue;
     // An origin that lacks the commit, as the upstream of a fork may, has not landed it.
-    const isLanded = await reaches(context, session.origin, session.snapshot.tip!, oid)
+    const isLanded = await reaches(context, session.origin, tip, oid)
       .catch((error) => isAgentqError(error, "object-missing") ? false : Promise.reject(error));
     if (isLanded) {
       left = left.filter((one) => !holds(clone, oid, one));
