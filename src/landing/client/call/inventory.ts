@@ -31,6 +31,12 @@ export function viewOf(context: Context, usual?: string | null): View {
   });
 }
 
+/** For a caller that needs no name for the default branch, and so does not ask the origin for one. */
+export function viewWithUsual(context: Context): View {
+  const { usual, tasks } = viewOf(context);
+  return viewOf(context, usual ?? tasks.findLast((task) => task.isDefault)?.branch ?? "HEAD");
+}
+
 export const configuredBranch = ({ config }: Repository): string | null =>
   process.env.AGENTQ_BRANCH || config.get("agentq.branch") || null;
 

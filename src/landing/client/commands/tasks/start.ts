@@ -28,7 +28,8 @@ export function run(context: Call<TaskDocument>): Promise<TaskDocument> {
     const worktree = await openWorktree(context);
     const keep = await leftBehind(worktree);
     await endRepairs(context);
-    const notes = { ...worktree.notes, beforeStart: ownTasks(context).map(submissionMark) };
+    const beforeStart = ownTasks(context).map(submissionMark);
+    const notes = { ...worktree.notes, beforeStart, stopped: undefined };
     await moveTo({ ...worktree, notes }, { head: tip, branch, tip, label: branch, keep });
     const givenUp = await acknowledgeCancelled(context);
     const hint = [

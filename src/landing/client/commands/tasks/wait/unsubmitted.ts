@@ -7,7 +7,7 @@ import type { Repository } from "../../../../../git/repository/repository.ts";
 import type { Oid } from "../../../../../git/types.ts";
 import { pathText } from "../../../../../merge/state.ts";
 import type { Context } from "../../../call/context.ts";
-import { viewOf } from "../../../call/inventory.ts";
+import { viewOf, viewWithUsual } from "../../../call/inventory.ts";
 import { branchesInDoubt } from "../../../call/queue-for.ts";
 import { openSession } from "../../../call/session.ts";
 import { summaryOf } from "../../../../integrate/provenance/commits.ts";
@@ -29,10 +29,11 @@ import type { Draft } from "../../../../clone/working-copy/switch/drafts.ts";
 import { lastSeenTip } from "../../../../clone/working-copy/switch/lines.ts";
 import { readNotes } from "../../../../clone/working-copy/switch/notes.ts";
 import { describeDraft } from "../repair/carry.ts";
-import { draftsOfWorktree, nextSubmit } from "../shared/document.ts";
+import { draftsOfWorktree } from "../shared/document.ts";
 import { ANY_BRANCH } from "../shared/find.ts";
 import { openQuestion } from "./open-question.ts";
 import { saveOrphans } from "./orphans.ts";
+import { stoppedFlags } from "./stopped-flags.ts";
 import type { Verdict } from "./view.ts";
 import { openWorkingCopy } from "../../../../clone/working-copy/state.ts";
 import {
@@ -91,8 +92,10 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   const { restored } = readNotes(clone);
   const needsMessage = files.length > 0 || restored?.head === head && restored.message === null;
   const message = needsMessage ? "MSG" : undefined;
-  const submit = isHere ? nextSubmit(message) : spell("reopen", drafts[0]!.name, ANY_BRANCH);
-  const branches = isHere ? await branchesInDoubt(context) : [];
+  const stopped = await lazily(context, () => stoppedFlags(clone, commits, files));
+  const flags = { message, background: true, ...ANY_BRANCH, ...stopped };
+  const submit = isHere ? spell("submit", flags) : spell("reopen", drafts[0]!.name, ANY_BRANCH);
+  const branches = isHere && !stopped.branch ? await branchesInDoubt(context) : [];
   const isWritten = isWrittenHere || written.length > 0;
   const tidy = files.length > 0 ? "delete any scratch files and " : "";
   const condition = isWritten
@@ -104,7 +107,7 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     ? [`${opening} ${condition}, ${tidy}run ${submit}`]
     : branches.map((branch) =>
       `${opening} ${condition} ${isWritten ? "on" : "for"} ${branch}, ${tidy}run ${
-        spell("submit", { message, background: true, branch })
+        spell("submit", flags, { branch })
       }`
     );
   const choices = !isWritten && wereCheckedOut(commits.toReversed())
@@ -142,12 +145,6 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
 
 const isEdited = ({ objects }: Repository, { files, position }: Draft): boolean =>
   files !== summaryOf(objects, position.head).tree;
-
-/** `wait` needs no name for the default branch, so it does not ask the origin for one. */
-function viewWithUsual(context: Context): View {
-  const { usual, tasks } = viewOf(context);
-  return viewOf(context, usual ?? tasks.findLast((task) => task.isDefault)?.branch ?? "HEAD");
-}
 
 /** A draft may be only a task's copy whose conflict was resolved in a rebase. */
 function commitsIn(view: View, { position }: Draft): Commit[] {
