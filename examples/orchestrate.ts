@@ -1,107 +1,67 @@
 /**
- * Runs each job in a clone of its own, gives a refused job one repair, and prints each job's fate.
- * See docs/guides/scripting.md.
- *
- * A job whose agent fails or makes no edits is `unsubmitted`, and one whose agent fails in a repair is `reopened`.
- * Its clone stays in clones/, where the next start runs a failed agent again. Delete the clone to start that job afresh.
+ * Runs four jobs at a time, each as the script in docs/guides/scripting.md does, and prints each job's fate.
+ * The clones stay in clones/, for the work of an agent that has failed.
  *
  *   bun orchestrate.ts URL AGENT jobs.json
  */
-import { spawnSync } from "node:child_process";
-import { existsSync, readFileSync, renameSync, rmSync, writeFileSync } from "node:fs";
-import { join, resolve } from "node:path";
-import { isAgentqError, openClient, type TaskStatusDocument as Task } from "agentq";
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { mkdirSync, mkdtempSync, readFileSync } from "node:fs";
+import { resolve } from "node:path";
+import { isAgentqError, openClient } from "agentq";
 
-const [remote, agent, file] = process.argv.slice(2) as [string, string, string];
-const jobs: Record<string, string> = JSON.parse(readFileSync(file, "utf8"));
+const [url, agent, file] = process.argv.slice(2) as [string, string, string];
+const jobs = Object.entries<string>(JSON.parse(readFileSync(file, "utf8")));
 const client = await openClient();
-const tasks = new Map<string, Task>();
-/** The jobs that this run has given up. The next run tries them again. */
-const stuck = new Set<string>();
 
-async function cloneFor(key: string): Promise<string> {
-  const directory = resolve("clones", `job-${encodeURIComponent(key)}`);
-  if (existsSync(directory)) return directory;
-  // A clone that a kill has cut short must not pass for the agent's work.
-  const partial = resolve("clones", "partial");
-  rmSync(partial, { recursive: true, force: true });
-  await client.clone(remote, { directory: partial });
-  renameSync(partial, directory);
-  return directory;
-}
-
-function runAgent(key: string, cwd: string, input: string): void {
+async function runAgent(key: string, cwd: string, input: string): Promise<void> {
   // If the agent submits by itself, the key finds that task.
   const env = { ...process.env, AGENTQ_KEY: key };
-  const { status, signal, error } = spawnSync(agent, { cwd, env, input, stdio: ["pipe", 2, 2] });
-  if (status !== 0) throw new Error(`the agent failed: ${status ?? signal ?? error?.message}`);
+  const child = spawn(agent, { cwd, env, stdio: ["pipe", 2, 2] });
+  // An agent may exit without reading its input.
+  child.stdin!.on("error", () => {}).end(input);
+  const [status, signal] = await once(child, "exit");
+  if (status !== 0) throw new Error(`the agent failed: ${status ?? signal}`);
 }
 
-async function submit(key: string, message: string): Promise<void> {
-  const repo = await cloneFor(key);
-  // If only the submit failed, the agent must not do its work twice.
-  const marker = join(repo, ".git/agent-finished");
-  if (!existsSync(marker)) runAgent(key, repo, message);
-  writeFileSync(marker, "");
-  // If the agent's own submit was refused, another ticket would only use up the repair.
-  if ((await findTask(key))?.needs === "repair") return;
-  await client.submit({ repo, key, message, noWait: true });
+function nullIfUnknown(error: unknown): null {
+  if (isAgentqError(error, "task-unknown")) return null;
+  throw error;
 }
 
-async function repair({ key, number, ticket, needs, message }: Task): Promise<void> {
-  const repo = await cloneFor(key!);
-  const { result } = await client.show(ticket, { repo });
-  await client.reopen(number, { repo });
-  if (needs === "repair") runAgent(key!, repo, `${message}\n\nIt was refused:\n${result?.report}`);
-  const next = await client.submit({ repo, noWait: true });
-  if (next.ticket === ticket) throw new Error("the repair changed nothing");
-}
-
-/** One job's failure must not stop the others. Its edits stay in its clone. */
-function giveUp(key: string, error: Error): void {
-  stuck.add(key);
-  console.error(`${key}: ${error.message}`);
-}
-
-async function findTask(key: string): Promise<Task | null> {
-  try {
-    return await client.task({ key }, { remote });
-  } catch (error) {
-    if (isAgentqError(error, "task-unknown")) return null;
-    throw error;
+/** @throws if the change has not landed */
+async function runJob(key: string, prompt: string): Promise<void> {
+  const repo = mkdtempSync(resolve("clones", "job-"));
+  await client.clone(url, { directory: repo, depth: 1 });
+  for (let attemptsLeft = 3;; attemptsLeft--) {
+    const result = await client.wait({ key }, { repo }).catch(nullIfUnknown);
+    if (result?.outcome === "landed") return;
+    const task = await client.task({ key }, { repo }).catch(nullIfUnknown);
+    const isRepairable = task === null || task.needs === "repair" || task.needs === "requeue";
+    if (attemptsLeft === 0 || !isRepairable) {
+      throw new Error(`${task?.state}\n${task?.feedback ?? ""}`.trim());
+    }
+    if (task) await client.reopen({ key }, { repo, takeOver: true });
+    const refusal = task?.feedback &&
+      `If files have conflict markers, only resolve those. Otherwise fix this:\n${task.feedback}`;
+    await runAgent(key, repo, `${prompt}\n${refusal ?? ""}`);
+    await client.submit({ repo, key, message: prompt, noWait: true });
   }
 }
 
-const wantsRepair = ({ key, needs, tickets }: Task): boolean =>
-  !stuck.has(key!) && (needs === "requeue" || (needs === "repair" && tickets.length < 2));
-const isBusy = (): boolean =>
-  [...tasks.values()].some((task) => task.state === "queued" || wantsRepair(task));
-
-for (const [key, message] of Object.entries(jobs)) {
-  if (!await findTask(key)) await submit(key, message).catch((error) => giveUp(key, error));
-}
-for (const key of Object.keys(jobs)) {
-  const task = await findTask(key);
-  if (task) tasks.set(key, task);
-}
-
-if (isBusy()) {
-  await client.tasks({
-    remote,
-    follow: true,
-    since: "1h",
-    async onResult(task) {
-      const { key } = task;
-      if (key === null || !tasks.has(key)) return true;
-      tasks.set(key, task);
-      if (wantsRepair(task)) await repair(task).catch((error) => giveUp(key, error));
-      return isBusy(); // False ends the stream.
-    },
-  });
+async function work(): Promise<void> {
+  while (jobs.length > 0) {
+    const [key, prompt] = jobs.shift()!;
+    try {
+      await runJob(key, prompt);
+      console.log(`${key}: landed`);
+    } catch (error) {
+      console.log(`${key}: ${(error as Error).message}`);
+      process.exitCode = 1;
+    }
+  }
 }
 
-for (const key of Object.keys(jobs)) {
-  const task = await findTask(key);
-  console.log(key, task?.state ?? "unsubmitted", task?.landed ?? "-");
-}
+mkdirSync("clones", { recursive: true });
+await Promise.all([work(), work(), work(), work()]);
 await client.close();

@@ -1,4 +1,4 @@
-/** The script that opens "Scripting agentq", in three containers that have neither git nor settings. */
+/** The land.sh of 0.20's "Scripting agentq", in three containers that have neither git nor settings. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { readFileSync, symlinkSync } from "node:fs";
@@ -11,8 +11,7 @@ import { commandRuntimeOptions } from "../helpers/runtime-options.ts";
 import { http } from "./origins.ts";
 import { findPrograms, npm } from "./projects.ts";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../docs/guides/scripting.md"), "utf8");
-const SCRIPT = /^```sh\n([^]*?)^```$/m.exec(PAGE)[1];
+const SCRIPT = readFileSync(join(import.meta.dirname, "../released/programs/land.sh"), "utf8");
 const TOKEN = ["ghp", "wWPw5k4aXcaT4fNP0UcnZwJUVFk6LO0pINUx"].join("_");
 
 /** Returns a function that runs a shell command in a new container. */

@@ -14,7 +14,7 @@ const NOT_PLAYED = {
   "containers.md: Build an image": "It needs Docker.",
   "other-installations.md: Termux": "It needs a phone.",
   "install.md: Installing agentq": "It builds the executable. manual.test.ts plays the demo.",
-  "scripting.md: Scripting agentq": "acceptance/no-settings.extra.test.ts plays it with npm.",
+  "scripting.md: Scripting agentq": "job-loop.extra.test.ts plays it in containers.",
   "where-agents-run.md: Claude Code": "services/agents/ plays it with the real program.",
   "where-agents-run.md: Gemini CLI": "services/agents/ plays it with the real program.",
 };

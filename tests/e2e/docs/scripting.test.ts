@@ -1,7 +1,7 @@
 /** The commands and the orchestrator of "Scripting agentq" work as printed, with init's settings and over HTTP. */
 import assert from "node:assert/strict";
 import { spawn } from "node:child_process";
-import { existsSync, mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
+import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs";
 import { basename, dirname, join } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
@@ -81,109 +81,60 @@ function setUpOrchestrator(ada, url: string, agent: string, jobs: string[][]) {
   return { cwd, orchestrate };
 }
 
-/** Adds a word to a file, and removes conflict markers. Its first repair kills the orchestrator. */
+/** The lines that say what became of a job, in order of their keys. */
+const fatesIn = (stdout: string) => stdout.match(/^(job-\w+): .*/gm).sort();
+
+/** Writes its prompt to a file. Its first repair kills the orchestrator, and "stubborn" repairs nothing. */
 const AGENT = `#!/bin/sh
-input=$(cat)
-set -f -- $input
-case $input in
-  *"It was refused"*)
+read -r prompt
+echo $AGENTQ_KEY >> ../../started
+case $AGENTQ_KEY:$(cat) in
+  job-idle:* | job-stubborn:?*) ;;
+  job-crash:*) exit 1;;
+  *:*bad*)
     if mkdir ../../killed 2>/dev/null; then kill -9 $PPID; exit; fi
-    sed -i '/^[<=>|]/d' $1; echo repaired >> $1;;
-  *) echo $2 >> $1; echo $2 >> ../../started;;
-esac
-`;
-
-/** Key, instructions and fate. */
-const JOBS = [
-  ["undone", "undone.txt undone", "reverted"],
-  ["unwanted", "unwanted.txt unwanted", "cancelled"],
-  ["left", "shared.txt left", "landed"],
-  ...["a", "b", "c", "d", "e"].map((key) => [key, `${key}.txt ${key}`, "landed"]),
-  ["right", "shared.txt right", "landed"],
-  ["hopeless", "hopeless.txt bad", "failed"],
-];
-
-scenario(
-  "the orchestrator is killed, and still tells the fate of ten jobs",
-  () =>
-    withProject(async ({ ada, url, origin }) => {
-      const { cwd, orchestrate } = setUpOrchestrator(ada, url, AGENT, JOBS);
-      const first = orchestrate();
-      await until("the last job", () => {
-        assert.equal(first.child.exitCode, null, first.stderr());
-        return existsSync(join(cwd, "clones/job-hopeless/hopeless.txt"));
-      }, 300);
-      await until("its ticket", async () => (await runJson(ada, ["status"])).unacked === 10);
-      await runJson(ada, ["cancel", "2"]);
-      const lander = start(ada, ["land", "--watch"]);
-      let last;
-      try {
-        assert.equal((await first.done).signal, "SIGKILL", first.stderr());
-        await runJson(ada, ["wait", "--key", "undone"]);
-        await runJson(ada, ["revert", "1"]);
-        last = await orchestrate().done;
-      } finally {
-        lander.kill("SIGTERM");
-        await lander.done;
-      }
-
-      assert.equal(last.status, 0, last.stderr);
-      const commitOf = (title) =>
-        git(origin, "log", "--format=%H", `--grep=^${title}`, "main") || "-";
-      assert.deepEqual(
-        last.stdout.trimEnd().split("\n"),
-        JOBS.map(([key, title, fate]) => `${key} ${fate} ${commitOf(title)}`),
-      );
-      assert.equal(readFileSync(join(cwd, "started"), "utf8").trimEnd().split("\n").length, 10);
-      assert.equal((await runJson(ada, ["status", "--key", "hopeless"])).tickets.length, 2);
-      const { tickets } = await runJson(ada, ["status", "--key", "right"]);
-      assert.deepEqual(tickets.map(({ state }) => state), ["conflict", "landed"]);
-      assert.deepEqual(
-        git(origin, "grep", "-h", "", "main", "--", "*.txt").split("\n").sort(),
-        ["a", "b", "c", "d", "e", "left", "repaired", "right"],
-      );
-    }),
-);
-
-/** The repair of "stubborn" makes no edits, and that of "broken" fails. */
-const UNRELIABLE_AGENT = `#!/bin/sh
-case $(cat) in
-  idle) echo idle >> ../../started;;
-  crash) test -e half.txt || { echo half > half.txt; exit 1; };;
-  stubborn | broken) echo bad > $$.txt;;
-  broken*) exit 1;;
-  good) echo good > good.txt;;
+    echo repaired > $AGENTQ_KEY.txt;;
+  *) echo $prompt > $AGENTQ_KEY.txt;;
 esac
 `;
 
 scenario(
-  "the orchestrator outlives agents that fail or make no edits, and keeps their work",
+  "the orchestrator is killed in a repair, and then tells the fate of each job",
   () =>
     withProject(async ({ ada, url, origin }) => {
-      const jobs = ["idle", "crash", "stubborn", "broken", "good"].map((key) => [key, key]);
-      const { cwd, orchestrate } = setUpOrchestrator(ada, url, UNRELIABLE_AGENT, jobs);
-      const lander = start(ada, ["land", "--watch"]);
-      try {
-        for (const crash of ["unsubmitted", "landed"]) {
-          const { status, stdout, stderr } = await orchestrate().done;
-          assert.equal(status, 0, stderr);
-          const fates = stdout.trimEnd().split("\n").map((line) => line.split(" ")[1]);
-          assert.deepEqual(fates, ["unsubmitted", crash, "failed", "reopened", "landed"], stderr);
-          assert.match(stderr, /^idle: [^]*^broken: the agent failed/m);
-        }
-      } finally {
-        lander.kill("SIGTERM");
-        await lander.done;
+      write(ada.dir, "unwanted.txt", "unwanted\n");
+      await runJson(ada, ["submit", "--key", "job-unwanted", "-m", "Unwanted", "--no-wait"]);
+      await runJson(ada, ["cancel", "--key", "job-unwanted"]);
+      const { cwd, orchestrate } = setUpOrchestrator(ada, url, AGENT, [["job-careless", "bad"]]);
+      const first = await orchestrate().done;
+      assert.equal(first.signal, "SIGKILL", first.stdout + first.stderr);
+
+      const jobs = ["careless", "crash", "good", "idle", "stubborn", "unwanted"]
+        .map((name) => [`job-${name}`, name === "stubborn" ? "bad" : name]);
+      write(cwd, "jobs.json", JSON.stringify(Object.fromEntries(jobs)));
+      const { status, stdout, stderr } = await orchestrate().done;
+      assert.equal(status, 1, stderr);
+      const fates = [
+        /landed$/,
+        /the agent failed: 1$/,
+        /landed$/,
+        /nothing/,
+        /failed$/,
+        /cancelled$/,
+      ];
+      for (const [index, fate] of fates.entries()) {
+        assert.match(fatesIn(stdout)[index], fate, stdout);
       }
-      assert.equal(readFileSync(join(cwd, "started"), "utf8"), "idle\n");
-      assert.equal(git(origin, "show", "main:half.txt"), "half");
+      assert.match(stdout, /^job-stubborn: [^]*job-stubborn.txt:bad/m);
+      assert.doesNotMatch(readFileSync(join(cwd, "started"), "utf8"), /unwanted/);
+      assert.equal(git(origin, "grep", "-h", "", "main", "--", "*.txt"), "repaired\ngood");
     }),
 );
 
 /** Submits its work and its repair by itself, and waits for the result. */
 const SUBMITTING_AGENT = `#!/bin/sh
 case $(cat) in
-  *"It was refused"*) echo fixed > $AGENTQ_KEY.txt; '${binary()}' submit;;
+  *"fix this:"*) echo fixed > $AGENTQ_KEY.txt; '${binary()}' submit;;
   *) echo $AGENTQ_KEY > $AGENTQ_KEY.txt; '${binary()}' submit -m "Add $AGENTQ_KEY" || true;;
 esac
 `;
@@ -196,8 +147,7 @@ scenario(
       const { orchestrate } = setUpOrchestrator(ada, url, SUBMITTING_AGENT, jobs);
       const { status, stdout, stderr } = await orchestrate().done;
       assert.equal(status, 0, stderr);
-      const [good, bad] = git(origin, "rev-parse", "main~", "main").split("\n");
-      assert.equal(stdout, `good landed ${good}\nbad landed ${bad}\n`, stderr);
-      assert.doesNotMatch(stderr, /^(good|bad): /m);
+      assert.deepEqual(stdout.trimEnd().split("\n").sort(), ["bad: landed", "good: landed"]);
+      assert.equal(git(origin, "grep", "-h", "", "main", "--", "*.txt"), "fixed\ngood");
     }),
 );
