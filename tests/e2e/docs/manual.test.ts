@@ -4,12 +4,15 @@ import { existsSync, readdirSync, readFileSync, statSync } from "node:fs";
 import { dirname, join } from "node:path";
 import { test } from "node:test";
 import { fileURLToPath } from "node:url";
+import { drawTerminal, playLanding } from "../../../scripts/landing-picture.ts";
+import { screenOf } from "../../../scripts/terminal.ts";
 import {
   branchConfigSchema,
   parseBranchConfig,
 } from "../../../src/landing/settings/branch-config.ts";
 import { initialSettings } from "../../../src/landing/setup/init/initial-settings.ts";
-import { commit, git, tempDir, write } from "../../helpers/git.ts";
+import { commit, git, tempDir } from "../../helpers/git.ts";
+import { binary } from "../harness/agent.ts";
 import { scenario } from "../harness/scenario.ts";
 import { matches, replay, stepsOf } from "./transcript.ts";
 
@@ -23,17 +26,28 @@ const PAGES = [
     .map((name) => `docs/${name}`),
 ];
 
-scenario("the README shows the demo's whole output", async () => {
-  const steps = stepsOf(read("README.md"));
-  assert.deepEqual(steps.map(({ command }) => command), ["agentq demo"]);
-  assert.ok(!steps[0].expected.includes("..."));
+const DEMO = `\
+An origin and three clones are in /tmp/agentq-demo-LVRrcb
+Each agent tests its own change with agentq try.
+  ada's "Rename greet() to welcome()" passes
+  ben's "Lengthen the goodbye" passes
+  cy's "Call greet() in the banner" passes
+Each runs agentq submit, which tests the combination.
+  ada's task 1 landed as babeeb6642bc
+  ben's task 2 landed as b54695c4821f
+  cy's task 3 did not land: verify command failed
+cy runs agentq reopen 3, calls welcome() instead, and submits again.
+  cy's task 3 landed as 6661645ede5f
+All three tasks are on main. The broken combination never got there.`;
+
+scenario("the demo tells its whole story", async () => {
+  const step = { directory: "", command: "agentq demo", expected: DEMO.split("\n") };
   const directory = /\S+agentq-demo-\w+/g;
-  const [shown] = steps[0].expected[0].match(directory);
-  await replay(steps, tempDir(), { standIns: [[directory, shown]] });
+  await replay([step], tempDir(), { standIns: [[directory, DEMO.match(directory)[0]]] });
 });
 
-/** Runs the README's line that begins with this command in a clone with an edit, and returns the origin. */
-async function playReadme(first) {
+/** Plays the steps in a terminal, in a clone of a project without settings, and returns the origin. */
+async function playReadme(steps) {
   const dir = tempDir();
   const origin = join(dir, "origin.git");
   git(dir, "init", "-q", "-b", "main", "seed");
@@ -43,25 +57,44 @@ async function playReadme(first) {
   });
   git(dir, "clone", "-q", "--bare", "seed", origin);
   git(dir, "clone", "-q", origin, "app");
-  write(join(dir, "app"), "greeting.txt", "Hello, Ada\n");
-  const [command] = new RegExp(`^${first}.*`, "m").exec(read("README.md"));
-  const steps = [
-    { directory: "", command, expected: ["..."] },
-    { directory: "", command: "echo $?", expected: ["0"] },
-  ];
+  const succeeds = { directory: "", command: "echo $?", expected: ["0"] };
   const env = { GIT_AUTHOR_NAME: "Ada", GIT_AUTHOR_EMAIL: "ada@example.com" };
-  await replay(steps, join(dir, "app"), { env });
+  await replay(steps.flatMap((step) => [step, succeeds]), join(dir, "app"), {
+    env,
+    inTerminal: true,
+  });
   return origin;
 }
 
-scenario("the README's first submit lands without a set-up", async () => {
-  const origin = await playReadme("agentq submit");
+scenario(
+  "the README's path sets up a project and lands a change, as a terminal shows it",
+  async () => {
+    const steps = stepsOf(read("README.md"));
+    assert.ok(!steps.at(-1).expected.includes("..."));
+    const origin = await playReadme(steps);
+    assert.match(git(origin, "show", "main:agentq.json"), /make test/);
+    assert.equal(git(origin, "show", "main:hello.txt"), "Hello");
+  },
+);
+
+scenario("the README's submit lands without a set-up", async () => {
+  const [, submit] = /`(agentq submit .*--verify-cmd .*?)`/.exec(read("README.md"));
+  const command = `echo "Hello, Ada" > greeting.txt; ${submit}`;
+  const origin = await playReadme([{ directory: "", command, expected: ["..."] }]);
   assert.equal(git(origin, "show", "main:greeting.txt"), "Hello, Ada");
 });
 
-scenario("the README's commands set up a project", async () => {
-  const origin = await playReadme("agentq init");
-  assert.match(git(origin, "show", "main:agentq.json"), /make test/);
+scenario("the README's picture is what scripts/landing-picture.ts draws today", async () => {
+  const withoutIds = (svg) => svg.replace(/\b[0-9a-f]{12}\b/g, "ID");
+  const drawn = drawTerminal(await playLanding(binary(), { AGENTQ_TEST_PROC_STAT: "/dev/null" }));
+  assert.equal(withoutIds(read("docs/landing.svg")), withoutIds(drawn));
+});
+
+test("a screen keeps no erased progress, and refuses a sequence that it does not know", () => {
+  const block = "\r\x1b[J\x1b[?7l\r\ntask 1\r\ntask 2\x1b[?7h\r\x1b[2A";
+  const output = `queued\r\n\r\x1b[Kbeing checked\r\x1b[K${block}\r\x1b[Jlanded\r\n`;
+  assert.equal(screenOf(output), "queued\nlanded\n");
+  assert.throws(() => screenOf("\x1b[31mred"), /unknown control sequence/);
 });
 
 scenario("the getting-started page works in an empty directory", async () => {

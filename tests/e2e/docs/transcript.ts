@@ -9,6 +9,7 @@ import { symlinkSync } from "node:fs";
 import { resolve } from "node:path";
 import process from "node:process";
 import { text } from "node:stream/consumers";
+import { runInTerminal } from "../../../scripts/terminal.ts";
 import { tempDir } from "../../helpers/git.ts";
 import { binary } from "../harness/agent.ts";
 
@@ -49,12 +50,16 @@ export function matches(expected, output) {
   return new RegExp(`^${pattern.join("")}$`).test(output.split("\n").map(normalise).join("\n"));
 }
 
+const runPiped = (script, options) =>
+  text(spawn("sh", ["-c", script], { ...options, stdio: ["ignore", "pipe", "inherit"] }).stdout);
+
 /**
  * Runs the steps in one shell that starts in `cwd`, and compares the output of each. It does not block, so the
  * origin's server can be in this process.
  * @param standIns pairs of a text or pattern in the output, such as a temporary path, and what the page shows for it
+ * @param inTerminal whether the page shows what stays on a terminal's screen, and not what a pipe gets
  */
-export async function replay(steps, cwd, { env = {}, standIns = [] } = {}) {
+export async function replay(steps, cwd, { env = {}, standIns = [], inTerminal = false } = {}) {
   const bin = tempDir();
   symlinkSync(resolve(binary()), `${bin}/agentq`);
   // Each command sees the exit code of the one before it, as it would at a prompt.
@@ -62,9 +67,9 @@ export async function replay(steps, cwd, { env = {}, standIns = [] } = {}) {
     `${directory && `cd "$START/${directory}"`}\n(exit $status)\n${command}\n` +
     `status=$?; echo "${SEPARATOR}"`
   );
-  const { stdout } = spawn("sh", ["-c", ["exec 2>&1; status=0", ...script].join("\n")], {
+  const whole = ["exec 2>&1; status=0", ...script].join("\n");
+  const options = {
     cwd,
-    stdio: ["ignore", "pipe", "inherit"],
     env: {
       PATH: `${bin}:${process.env.PATH}`,
       HOME: tempDir(),
@@ -74,8 +79,10 @@ export async function replay(steps, cwd, { env = {}, standIns = [] } = {}) {
       START: cwd,
       ...env,
     },
-  });
-  let printed = await text(stdout);
+  };
+  let printed = inTerminal
+    ? (await runInTerminal(whole, options)).screen
+    : await runPiped(whole, options);
   for (const [real, shown] of standIns) printed = printed.replaceAll(real, shown);
   const outputs = printed.split(`${SEPARATOR}\n`);
   assert.equal(outputs.length, steps.length + 1, `the shell stopped early:\n${printed}`);
