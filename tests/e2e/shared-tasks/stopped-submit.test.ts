@@ -1,4 +1,4 @@
-/** After a submit that has queued nothing, `wait` suggests that submit again, for as long as its work is there. */
+/** After a submit that has queued nothing, `wait` suggests its check again, for as long as its work is there. */
 import assert from "node:assert/strict";
 import { scenario } from "../harness/scenario.ts";
 import { withWorld } from "../submit/world.ts";
@@ -14,25 +14,29 @@ const hintOfWait = async (agent, before) =>
   hintAfter("should land", await agent(`${before}; agentq wait`, 1));
 const PLAIN = "agentq submit -m MSG --background";
 
-story("the hint keeps the check, the key and the branch", async ({ ada }) => {
-  await ada("git push -q origin main:release");
-  await stop(ada, "--key job --branch release --drop notes --verify-cmd '! grep bad f'");
-  const hint = await hintOfWait(ada, "echo 1 > notes; git add -A; git commit -qm One");
-  assert.equal(
-    hint,
-    "agentq submit --drop notes --verify-cmd '! grep bad f' --branch release --background --key job",
-  );
-  await ada(hint.replace("--background", "--no-wait"));
-  assert.match(await ada("agentq wait --key job --branch release", 1), /grep bad f/);
-});
+const CHECK = "--verify-cmd '! grep bad f'";
+const CHECKED = `agentq submit -m MSG ${CHECK} --background`;
 
-story("the flags lapse with their work", async ({ ada }) => {
-  await stop(ada, "--key job");
-  assert.equal(await hintOfWait(ada, "true"), `${PLAIN} --key job`);
+story(
+  "the hint keeps the check and names the key, but gives other work no override",
+  async ({ ada }) => {
+    await ada("git push -q origin main:release");
+    await stop(ada, `--key job --branch release --allow-protected ${CHECK}`);
+    const told = await ada("agentq wait", 1);
+    assert.equal(hintAfter("should land", told), CHECKED);
+    assert.match(told, /the submit that stopped, add its --key job$/m);
+    await ada(`${CHECKED.replace("--background", "--no-wait")} --key job`);
+    assert.match(await ada("agentq wait --key job", 1), /grep bad f/);
+  },
+);
+
+story("the check lapses with its work", async ({ ada }) => {
+  await stop(ada, CHECK);
+  assert.equal(await hintOfWait(ada, "true"), CHECKED);
   assert.equal(await hintOfWait(ada, "rm f; echo 1 > other"), PLAIN);
   assert.equal(await hintOfWait(ada, "agentq start; echo new > f"), PLAIN);
 
-  await stop(ada, "--key job");
-  await ada(`${SUBMIT} -m One --key job`);
+  await stop(ada, CHECK);
+  await ada(`${SUBMIT} -m One`);
   assert.equal(await hintOfWait(ada, "echo more > f"), PLAIN);
 });

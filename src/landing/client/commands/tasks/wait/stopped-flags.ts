@@ -1,5 +1,4 @@
-/** Remembers the flags of a submit that has queued nothing, so that `wait` suggests the same submit for that work. */
-import { DEFAULTS, type Flags } from "../../../../../advice/command.ts";
+/** Remembers the check and the key of a submit that has queued nothing, for the hint of `wait`. */
 import { orElse } from "../../../../../errors.ts";
 import { resolveCommit } from "../../../../../git/refs/revision.ts";
 import type { Repository } from "../../../../../git/repository/repository.ts";
@@ -15,44 +14,30 @@ import {
   writeNotes,
 } from "../../../../clone/working-copy/switch/notes.ts";
 import { uncommittedWork } from "../../../../clone/working-copy/uncommitted.ts";
-import { queueFlagsOf } from "../../../call/caller.ts";
 import type { Context } from "../../../call/context.ts";
 import { viewWithUsual } from "../../../call/inventory.ts";
 import type { Call } from "../../../call/options.ts";
 import { tasksOf } from "../../../call/tasks.ts";
 
 type Stopped = NonNullable<WorktreeNotes["stopped"]>;
-
-/** What lands, where, and after which check. `--include` may name another commit by then, and `submit` asks for it again. */
-const RECORDED = [
-  "verifyCmd",
-  "verifyTimeout",
-  "key",
-  "title",
-  "drop",
-  "accept",
-  "urgent",
-  "allowProtected",
-  "restore",
-  "merge",
-  "flatten",
-  "createBranch",
-  "replace",
-  "after",
-] as const;
+type Recorded = Stopped["flags"];
 
 /** Runs a submit. The flags of an earlier one lapse if this one is about the same worktree's HEAD. */
 export async function notingFlags<T>(
   context: Call<T>,
-  options: Flags & { readonly candidate?: string | undefined },
+  { candidate, verifyCmd, verifyTimeout, key }: Recorded & {
+    readonly candidate?: string | undefined;
+  },
   submit: () => Promise<T>,
 ): Promise<T> {
   const clone = context.repository();
   const isRecorded = clone.workTree !== null && !isReadOnly(clone.gitDir) &&
-    orElse(false, () => isOfOwnWork(clone, options.candidate));
+    orElse(false, () => isOfOwnWork(clone, candidate));
   if (!isRecorded) return await submit();
 
-  const flags = givenFlags(context, options);
+  const flags = verifyCmd === undefined && key === undefined
+    ? null
+    : { verifyCmd, verifyTimeout, key };
   const earlier = flags && ticketedCommits(context);
   let stopped: Stopped | undefined;
   try {
@@ -72,14 +57,14 @@ export async function notingFlags<T>(
 }
 
 /**
- * Empty once that work is gone. Its paths identify it, because they outlast a commit, an amend and a rebase.
+ * Empty once none of its paths has work. Other work may have taken its place, which a check cannot harm, but a key can.
  * @param files the paths with uncommitted work, as byte strings
  */
 export function stoppedFlags(
   clone: Repository,
   commits: readonly Commit[],
   files: readonly string[],
-): Flags {
+): Recorded {
   const { stopped } = readNotes(clone);
   if (!stopped) return {};
   const current = new Set(pathsIn(clone, commits, files));
@@ -91,23 +76,6 @@ export function stoppedFlags(
 function isOfOwnWork(clone: Repository, candidate: string | undefined): boolean {
   if (readNotes(clone).detour) return false;
   return candidate === undefined || resolveCommit(clone, candidate) === clone.head().oid;
-}
-
-/** Null if all have their defaults. */
-function givenFlags<T>(context: Call<T>, options: Flags): Stopped["flags"] | null {
-  const all: Flags = {
-    ...Object.fromEntries(RECORDED.map((name) => [name, options[name]])),
-    ...queueFlagsOf(context),
-    ...(!context.namesBranch && { branch: null }),
-  };
-  const flags: Stopped["flags"] = {};
-  for (const [name, value] of Object.entries(all)) {
-    if (value === undefined || value === null || value === false) continue;
-    if (typeof value === "object") {
-      if (value.length > 0) flags[name] = [...value];
-    } else if (value !== DEFAULTS[name]) flags[name] = value;
-  }
-  return Object.keys(flags).length > 0 ? flags : null;
 }
 
 const ticketedCommits = (context: Context): string[] =>

@@ -42,6 +42,7 @@ import {
   uncommittedWork,
 } from "../../../../clone/working-copy/uncommitted.ts";
 import { lazily } from "../../../call/lazily.ts";
+import { shellWord } from "../../../../../platform/process/shell-word.ts";
 
 export const DONE: Verdict = { outcome: "done", hint: null, command: null };
 const MAX_LISTED = 100;
@@ -92,10 +93,10 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
   const { restored } = readNotes(clone);
   const needsMessage = files.length > 0 || restored?.head === head && restored.message === null;
   const message = needsMessage ? "MSG" : undefined;
-  const stopped = await lazily(context, () => stoppedFlags(clone, commits, files));
-  const flags = { message, background: true, ...ANY_BRANCH, ...stopped };
+  const { key, ...check } = await lazily(context, () => stoppedFlags(clone, commits, files));
+  const flags = { message, background: true, ...ANY_BRANCH, ...check };
   const submit = isHere ? spell("submit", flags) : spell("reopen", drafts[0]!.name, ANY_BRANCH);
-  const branches = isHere && !stopped.branch ? await branchesInDoubt(context) : [];
+  const branches = isHere ? await branchesInDoubt(context) : [];
   const isWritten = isWrittenHere || written.length > 0;
   const tidy = files.length > 0 ? "delete any scratch files and " : "";
   const condition = isWritten
@@ -128,6 +129,9 @@ export async function verdictOnWorktree(context: Context): Promise<Verdict> {
     ...drafts.map((draft) => `  ${describeDraft(context, draft)}`),
     ...submodules.map((work) => adviceOnSubmodule(clone, work)),
     ...choices,
+    ...isHere && key !== undefined
+      ? [`If this is the work of the submit that stopped, add its --key ${shellWord(key)}`]
+      : [],
     ...drafts.filter((draft) => orphans.includes(draft.position.head) && !isEdited(clone, draft))
       .map(({ name }) =>
         `Only if ${name} has landed in another form, run ${spell("abandon", name, ANY_BRANCH)}`
