@@ -67,7 +67,7 @@ export function settingsChecks({ repository, config, problem }: FoundClone, give
 /** Secrets can be set only in the environment. They have no flag and no config key. */
 const SECRETS = ["token", "redis-username", "redis-password", "redis-sentinel-password"];
 /** Variables that agentq sets for a check or a worker's program. */
-const SET_BY_AGENTQ = /^AGENTQ_(?:TICKET|TIP|QUEUE|MESSAGE_ID|ATTEMPT|JOB_CLONE)$/;
+const SET_BY_AGENTQ = /^AGENTQ_(?:TICKET|TIP|QUEUE|MESSAGE_ID|ATTEMPT|JOB_CLONE|SLOT|SLOT_LOCK)$/;
 /** A shorter name is within two edits of too many settings for a useful suggestion. */
 const MIN_FUZZY_LENGTH = 4;
 

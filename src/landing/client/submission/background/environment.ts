@@ -1,8 +1,8 @@
 /** Which environment a waiter gets, and which parts of it tell one waiter from another. */
 type Variables = [name: string, value: string | undefined][];
 
-/** These differ between two calls from one shell. */
-const VOLATILE = ["_", "PWD", "OLDPWD", "SHLVL", "AGENTQ_KEY"];
+/** These differ between two calls from one shell, or belong to one job. */
+const VOLATILE = ["_", "PWD", "OLDPWD", "SHLVL", "AGENTQ_KEY", "AGENTQ_SLOT", "AGENTQ_SLOT_LOCK"];
 
 /** These only name a terminal, a pane or a login session. */
 const TERMINAL = [
