@@ -27,6 +27,7 @@ result=failed
 grep -q 'Ready to accept' "$log" && [ "$(redis-cli -u "$url" lrange rows 0 -1)" = $$ ] && result=passed
 kill $server; wait; rm "$log"
 echo "$result $1" >> ${marks}/runs
+[ -z "$AGENTQ_TICKET" ] || echo "$1 ticket $AGENTQ_TICKET on $AGENTQ_TIP in $AGENTQ_REPO" >> ${marks}/checks
 [ $result = passed ]
 `;
 
@@ -58,7 +59,8 @@ async function play(recipe, count) {
   assert.deepEqual(runs.filter((line) => !line.startsWith("passed")), []);
   assert.equal(of("agent").length, count);
   assert.ok(of("other").length >= 2 && of("check").length > 0);
-  assert.deepEqual(of("check"), [...new Set(of("check"))]);
+  const checks = readFileSync(join(marks, "checks"), "utf8");
+  assert.equal(new Set(of("check")).size, of("check").length, `a check ran twice:\n${checks}`);
   const landed = git(origin, "ls-tree", "--name-only", "main").match(/job\d+/g);
   assert.deepEqual(landed.sort(), ids.sort());
   const tickets = (await ada("agentq log -n 100 --json")).trim().split("\n");
