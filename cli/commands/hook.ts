@@ -33,7 +33,7 @@ export async function run(
   }
   Object.assign(process.env, (await loadNotices()).NO_PROMPTS);
   if (flags.wake) hookCall.wakes = await watch(event, signal);
-  else await tellFirstNews(event, signal, (text) => tellModel(event, text));
+  else await tellFirstNews(event, signal, (text) => tellModel(event, text), event.isStop);
   return 0;
 }
 
@@ -42,6 +42,7 @@ async function tellFirstNews(
   event: HookEvent,
   signal: AbortSignal,
   say: (text: string) => void,
+  interrupts: boolean,
 ): Promise<boolean> {
   const { tellNews } = await loadNotices();
   let hasTold = false;
@@ -55,7 +56,7 @@ async function tellFirstNews(
       event,
       worktree,
       signal,
-      ({ settings, repositoryOrNull }) => tellNews(settings, repositoryOrNull, tell),
+      ({ settings, repositoryOrNull }) => tellNews(settings, repositoryOrNull, tell, interrupts),
     ).catch(() => {});
     if (hasTold) break;
   }
@@ -71,7 +72,7 @@ async function watch(event: HookEvent, signal: AbortSignal): Promise<boolean> {
   const deadline = systemClock.monotonic() + WAKE_SECONDS * 1000;
   // Another call removes the file for a moment when it renews it.
   for (let misses = 0; misses < 2 && systemClock.monotonic() < deadline;) {
-    if (await tellFirstNews(event, signal, wakeModel)) return true;
+    if (await tellFirstNews(event, signal, wakeModel, true)) return true;
     misses = event.worktrees.every(({ gitDir }) => dueTime(gitDir) === undefined) ? misses + 1 : 0;
     await systemClock.sleep(WATCH_MS, signal);
   }

@@ -160,6 +160,12 @@ export const STATUS: Descriptions = {
   "nights.queue": "The job queue.",
   "nights.counts": "How many jobs of the night are in each state.",
   behind: "Set if this worktree lacks commits of the branch.",
+  overlaps:
+    "Others' tasks that change files with unsubmitted work here, among the last 50 results and the first 50 waiting tasks. Absent with `--watch`, or if unknown.",
+  "overlaps.number": "The task's number.",
+  "overlaps.title": "Its title.",
+  "overlaps.state": "A `landed` task is not in this worktree yet.",
+  "overlaps.paths": "The shared files, among 2,000 of the task's.",
   unremovable: "Set if checks on this machine left files that agentq cannot remove.",
   "unremovable.folders": "Largest first.",
   "unremovable.folders.path": "Where it is.",

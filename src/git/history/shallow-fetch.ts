@@ -3,7 +3,7 @@ import { rmSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { isAgentqError } from "../../errors.ts";
 import { promisorOf } from "../objects/missing-blobs.ts";
-import { openObjectStore } from "../objects/odb.ts";
+import { type ObjectStore, openObjectStore } from "../objects/odb.ts";
 import type { Repository } from "../repository/repository.ts";
 import { withLazyFetch } from "../objects/lazy-fetch.ts";
 import type { ObjectReader, Oid, Origin } from "../types.ts";
@@ -23,6 +23,34 @@ export async function peek<T>(
   work: (objects: ObjectReader) => T,
   signal?: AbortSignal,
 ): Promise<T | null> {
+  async function fetch(oids: readonly Oid[], objects: ObjectStore): Promise<void> {
+    for (const depth of DEPTHS) {
+      try {
+        return await origin.fetch(oids, objects, { depth, filter: "blob:none", signal });
+      } catch (error) {
+        const isWithheld = isAgentqError(error, "object-missing") && error.details?.isWithheld;
+        if (!isWithheld || depth === UNLIMITED_DEPTH) throw error;
+      }
+    }
+  }
+  return await withScratchStore(
+    origin,
+    clone,
+    (objects) => withLazyFetch(() => work(objects), (oids) => fetch(oids, objects)),
+    signal,
+  );
+}
+
+/**
+ * Runs `work` with a temporary store that also reads the clone's objects. Returns null if the store cannot be created,
+ * or if `work` misses an object.
+ */
+export async function withScratchStore<T>(
+  origin: Origin,
+  clone: Repository | null,
+  work: (objects: ObjectStore) => Promise<T>,
+  signal?: AbortSignal,
+): Promise<T | null> {
   const format = clone?.objects.format ?? await origin.objectFormat?.(signal) ?? undefined;
   let directory: string;
   try {
@@ -39,18 +67,8 @@ export async function peek<T>(
       promisor: () => promisorOf(clone),
     }),
   });
-  async function fetch(oids: readonly Oid[]): Promise<void> {
-    for (const depth of DEPTHS) {
-      try {
-        return await origin.fetch(oids, objects, { depth, filter: "blob:none", signal });
-      } catch (error) {
-        const isWithheld = isAgentqError(error, "object-missing") && error.details?.isWithheld;
-        if (!isWithheld || depth === UNLIMITED_DEPTH) throw error;
-      }
-    }
-  }
   try {
-    return await withLazyFetch(() => work(objects), fetch);
+    return await work(objects);
   } catch (error) {
     if (isAgentqError(error, "object-missing")) return null;
     throw error;

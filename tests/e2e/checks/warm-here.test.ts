@@ -68,6 +68,7 @@ scenario("after a warm-up, worktrees get copies that share nothing", async () =>
   fs.writeFileSync(join(ada.dir, "node_modules/.bin/dep"), "2");
   write(ada.dir, ".env", "A=2");
   assert.equal(await outcomes(ada), "up-to-date");
+  assert.match((await run(ada, ["warm", "--here"])).stdout, /^The packages .* are current\.$/m);
   assert.equal(await outcomes(ben), "copied");
   assert.deepEqual([read(ada, PACKAGE), read(ben, PACKAGE)], ["2", "1"]);
   assert.deepEqual([read(ada, ".env"), read(ben, ".env")], ["A=2", "A=1"]);

@@ -1,5 +1,5 @@
 /**
- * What `agentq hook` tells an agent about its worktree's refusals and alerts, once each. A notice holds no report, because agent
+ * What `agentq hook` tells an agent about its worktree's refusals, alerts and overlaps, once each. A notice holds no report, because agent
  * programs give its text the authority of an instruction. So a refusal that was `told` is not yet `seen`.
  */
 import fs from "node:fs";
@@ -7,6 +7,7 @@ import { spell } from "../../../../../advice/spell.ts";
 import { lockOpen } from "../../../../../platform/fs/flock.ts";
 import { duePath, isDue, setDue } from "../../../../clone/tasks/due.ts";
 import { noteShown } from "../../../../clone/tasks/events.ts";
+import type { QueueView } from "../../../../clone/tasks/ledger/read.ts";
 import { describeTask, wordsFor } from "../../../../clone/tasks/naming.ts";
 import {
   alertOf,
@@ -32,6 +33,7 @@ import {
 import type { Call } from "../../../call/options.ts";
 import { tasksOf } from "../../../call/tasks.ts";
 import { watchedTickets } from "../../../submission/background/registry.ts";
+import { type OverlapNotice, overlapNotice } from "../../overlap/notice.ts";
 import { describeAlert } from "./alerts.ts";
 import { ANY_BRANCH, ownTasks } from "../shared/find.ts";
 import { refreshQueuesOf, reminderOf } from "./reminders.ts";
@@ -46,11 +48,13 @@ const MAX_NAMED = 5;
 /**
  * Passes any news to `say`, and only then records it as told. So a call that is killed loses nothing.
  * Of parallel calls, only one does anything.
+ * @param interrupts `say` would wake the agent or send it back, which an overlap is no reason for
  */
 export async function tellNews(
   settings: Settings,
   open: RepositoryOpener,
   say: (text: string) => void,
+  interrupts: boolean,
 ): Promise<void> {
   const context = silentCall(settings, open);
   const { gitDir } = context.repository();
@@ -60,16 +64,19 @@ export async function tellNews(
       return;
     }
     let hasTold = false;
+    let isPostponed = false;
     try {
-      if (needsOrigin(context)) await readOrigin(context);
-      await tell(context, say);
+      const views = needsOrigin(context) ? await readOrigin(context) : [];
+      const overlap = await overlapNotice(context, views).catch(() => null);
+      isPostponed = interrupts && overlap !== null;
+      await tell(context, say, interrupts ? null : overlap);
       hasTold = true;
     } finally {
       // A writer changes the record first, and this file second. In the opposite order, no change can be missed.
       fs.rmSync(duePath(gitDir), { force: true });
       const tasks = ownTasks(context);
       if (tasks.some(hasUntoldNews)) setDue(gitDir, hasTold ? "now" : "later");
-      else if (tasks.some(isUndecided)) setDue(gitDir, "later");
+      else if (isPostponed || tasks.some(isUndecided)) setDue(gitDir, "later");
     }
   } finally {
     fs.closeSync(fd);
@@ -94,14 +101,21 @@ function needsOrigin(context: Call<unknown>): boolean {
 }
 
 /** A later call tries again after any failure. */
-function readOrigin(context: Call<unknown>): Promise<void> {
+function readOrigin(context: Call<unknown>): Promise<QueueView[]> {
   return new Promise((resolve) => {
-    context.signal.addEventListener("abort", () => resolve());
-    refreshQueuesOf(context, ownTasks(context).filter(isUndecided)).then(resolve, () => resolve());
+    context.signal.addEventListener("abort", () => resolve([]));
+    refreshQueuesOf(context, ownTasks(context).filter(isUndecided)).then(
+      resolve,
+      () => resolve([]),
+    );
   });
 }
 
-async function tell(context: Call<unknown>, say: (text: string) => void): Promise<void> {
+async function tell(
+  context: Call<unknown>,
+  say: (text: string) => void,
+  overlap: OverlapNotice | null,
+): Promise<void> {
   const tasks = ownTasks(context);
   const untold = tasks.filter(hasUntoldRefusal);
   const reminder = reminderOf(context);
@@ -118,7 +132,9 @@ async function tell(context: Call<unknown>, say: (text: string) => void): Promis
     ? [reminder.text]
     : news.slice(0, MAX_NAMED).map((task) => noticeOf(task, tasks));
   lines.push(...alerted.filter((task) => !isCovered(task)).map(describeAlert));
+  lines.push(...overlap?.lines ?? []);
   if (lines.length > 0) say(lines.map((line) => `agentq: ${line}`).join("\n"));
+  overlap?.markTold();
   for (const task of alerted) {
     await noteShown(tasksOf(context), task, { of: "alert", alert: alertOf(task)! });
   }

@@ -37,20 +37,24 @@ export async function refreshWaiting(
   await refreshQueuesOf(context, others);
 }
 
+/** @returns the queues that could be read */
 export async function refreshQueuesOf(
   context: Call<unknown>,
   tasks: readonly Task[],
-): Promise<void> {
+): Promise<LandingSession[]> {
+  const sessions: LandingSession[] = [];
   const queues = new Map(tasks.map((task) => [queueKey(task), task]));
   for (const queue of queues.values()) {
     try {
       const session = await openSession(callOn(context, queue), { cached: true });
       await refreshTasks(tasksOf(context), session, context.signal);
+      sessions.push(session);
     } catch (error) {
       // The command has done its own work, and the next one asks again.
       if (!isAgentqError(error)) throw error;
     }
   }
+  return sessions;
 }
 
 /** Reads the results of one queue from a snapshot that the command has already. */
