@@ -31,7 +31,7 @@ const MAX_MODE_DIGITS = 8;
 /** This many entries are compared in one call. */
 const RUN = 64;
 
-/** The object store returns the same bytes for a large tree that it has cached. */
+/** The object store returns the same bytes for a tree that it has cached. */
 const layouts = new WeakMap<Uint8Array, Layout>();
 
 /** @throws what {@link parseTree} throws */
@@ -42,7 +42,7 @@ export function listTree(content: Uint8Array, oid?: Oid): TreeListing {
     const byName = groupBy(entries, ({ path }) => path);
     return { layout, entries: () => entries, named: (name) => byName.get(name) ?? [] };
   }
-  if (layout.count > RUN) layouts.set(content, layout);
+  layouts.set(content, layout);
   return { layout, entries: () => parseTree(content, oid), named: (name) => find(layout, name) };
 }
 
