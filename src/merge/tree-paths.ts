@@ -19,8 +19,11 @@ export interface TreePaths {
   at(tree: Oid, path: string): Version;
   /** Every file, link or submodule that isn't the same in both trees, in path order. */
   differences(left: Oid, right: Oid): Difference[];
-  /** The same differences in no particular order. Directories are read as the iteration reaches them. */
-  walk(left: Oid, right: Oid): Iterable<Difference>;
+  /**
+   * The same differences in no particular order. Directories are read as the iteration reaches them.
+   * @param enters whether to compare a directory, by its path with a final slash. The root's is empty.
+   */
+  walk(left: Oid, right: Oid, enters?: (prefix: string) => boolean): Iterable<Difference>;
 }
 
 export interface Difference {
@@ -86,9 +89,14 @@ export function treePaths(db: ObjectReader): TreePaths {
     }
   }
 
-  function* walk(left: Oid, right: Oid): Iterable<Difference> {
+  function* walk(
+    left: Oid,
+    right: Oid,
+    enters?: (prefix: string) => boolean,
+  ): Iterable<Difference> {
     const open: OpenPair[] = [{ left, right, prefix: "" }];
     for (let pair = open.pop(); pair; pair = open.pop()) {
+      if (enters && !enters(pair.prefix)) continue;
       const found: Difference[] = [];
       compare(pair, found, open);
       yield* found;
