@@ -66,6 +66,11 @@ export function findTokens(text: string, fileName = ""): Match[] {
   return [...scan({ content: text, filePath: fileName, ext: "" }), ...more];
 }
 
+/** Loads the rules and compiles their patterns, which is most of the cost of the first search. */
+export function prepareTokenSearch(): void {
+  findTokens("text\n");
+}
+
 /** The first occurrence of each secret in a text, in order. */
 export function findSecrets(
   text: string,

@@ -26,11 +26,12 @@ function mayStart({ context, options, budget }: Pipeline): boolean {
 }
 
 /**
- * Loads the lander's code if the origin keeps the submit waiting for its first reads.
+ * Prepares the search for secrets, and loads the lander's code, if the origin keeps the submit waiting for its first reads.
  * @returns a function to call once they have ended
  */
 export function loadWhileWaiting(pipeline: Pipeline): () => void {
   async function load(): Promise<void> {
+    (await import("../../../secrets/token-formats.ts")).prepareTokenSearch();
     if (!mayStart(pipeline)) return;
     await import("../../lander/workspace/clone-workspace.ts");
     await import("../../lander/loop/head-start.ts");
