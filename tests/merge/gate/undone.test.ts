@@ -221,3 +221,13 @@ test("a new changelog entry in the place of the landing's does not excuse an old
   refusal(judgeOn(trees, old));
   assert.ok(judgeOn([log(""), log("- Typo\n")], log("- Reworded\n")).ok);
 });
+
+test("a landing is noticed although a later one has reworded all its lines", () => {
+  const trees = [
+    { f: padded(""), g: "one\n" },
+    { f: padded("limit = 3\n"), g: "one\n" },
+    { f: padded("limit = 4\n"), g: "two\n" },
+  ];
+  const verdict = refusal(judgeOn(trees, { f: `own\n${padded("")}`, g: "two\n" }));
+  assert.match(verdict.report, /^f: the candidate undoes everything in \w{12} \("L1"\)/m);
+});
