@@ -150,6 +150,27 @@ test("GitHub's classic protection is read on a server without rulesets", async (
   assert.deepEqual([checks, needsApproval, linearHistory, canPush], [["test"], true, true, false]);
 });
 
+test("a classic rule without approvals allows pushes only if it is known to need no pull request", async () => {
+  const refUpdateRule = { requiredApprovingReviewCount: 0, requiresLinearHistory: false };
+  const noForce = { allow_force_pushes: { enabled: false }, allow_deletions: { enabled: false } };
+  const reviews = { required_approving_review_count: 0 };
+  const cases = [
+    [noForce, true],
+    [{ ...noForce, required_pull_request_reviews: reviews }, false],
+    // Whoever is no administrator gets a 404.
+    [undefined, false],
+  ] as const;
+  for (const [rule, canPush] of cases) {
+    const required_status_checks = { enforcement_level: "off", contexts: [] };
+    const api = fixed({
+      "/repos/o/r/branches/main": { protection: { required_status_checks } },
+      "/repos/o/r/branches/main/protection": rule,
+      "/graphql": { data: { repository: { ref: { refUpdateRule } } } },
+    });
+    assert.equal((await githubHost(api, "/repos/o/r", "main").rules(signal)).canPush, canPush);
+  }
+});
+
 test("GitLab's merged results pipeline counts only for the head that it merged", async () => {
   const [base, head, sha] = ["a", "b", "c"].map((digit) => digit.repeat(40));
   const head_pipeline = { id: 1, sha, status: "success", web_url: "" };
