@@ -8,6 +8,7 @@ import { createApi } from "../../src/landing/lander/hosts/api.ts";
 import { type Caller, connectHost, findHost } from "../../src/landing/lander/hosts/connect.ts";
 import { githubHost } from "../../src/landing/lander/hosts/github.ts";
 import { gitlabHost } from "../../src/landing/lander/hosts/gitlab.ts";
+import { hostedSettings } from "../../src/landing/lander/hosts/suggest.ts";
 import { serveGit } from "../git/transport-http/server.ts";
 import { git, makeRepo, tempDir, write } from "../helpers/git.ts";
 
@@ -130,6 +131,43 @@ test("a malformed reply is an error, and the host's words are plain text", async
     reply([status, body]);
     await assert.rejects(list(), { code: "host-error", message });
   }
+});
+
+/** What `init` makes of a host that answers its probe, and every request about the repository with `status`. */
+function settingsAfter(kind: "github" | "gitlab" | "gitea", status: number) {
+  const probes = {
+    github: ["/api/v3/meta", 200, {}],
+    gitlab: ["/api/v4/version", 401, { message: "401 Unauthorized" }],
+    gitea: ["/api/v1/version", 200, { version: "1.24.0" }],
+  } as const;
+  const [path, probeStatus, body] = probes[kind];
+  server.intercept = ({ url }, response) => {
+    if (url === path) {
+      response.writeHead(probeStatus, { "x-github-request-id": "1" }).end(JSON.stringify(body));
+    } else if (url.includes("acme")) {
+      response.writeHead(status, status < 400 ? { location: `${server.url}/new` } : {}).end("{}");
+    } else response.writeHead(404).end();
+    return true;
+  };
+  const refs = new Map([["refs/heads/main", "a".repeat(40)]]);
+  const origin = () => Promise.resolve({ refs: () => Promise.resolve({ refs }) });
+  return hostedSettings({ ...callerWith(), branch: "main", origin });
+}
+
+test("the checks stay local if the repository has moved, or the token cannot see it", async () => {
+  for (const [kind, moved] of [["github", 301], ["gitlab", 301], ["gitea", 307]] as const) {
+    for (const [status, remedy] of [[moved, /remote's URL/], [404, /token's account/]] as const) {
+      const { check, warnings } = await settingsAfter(kind, status);
+      assert.equal(check, null, `${kind} ${status}`);
+      assert.match(warnings[0], remedy);
+    }
+  }
+});
+
+test("rules that are unread for another reason give a hosted check, and a warning of one line", async () => {
+  const { check, warnings } = await settingsAfter("github", 422);
+  assert.deepEqual(check, { host: "github", checks: [] });
+  assert.match(warnings[0], /^The branch's rules could not be read.*direct pushes work\.$/);
 });
 
 /** An API with fixed replies by path, and 404 for the rest. */

@@ -159,7 +159,7 @@ function failure(kind: HostKind, { method, url }: Request, reply: Reply): Agentq
   const hint = status < 400
     ? "The repository may have moved. Update the remote's URL."
     : status === 404
-    ? `Check "host" in agentq.json, and that the token has ${needs}.`
+    ? `Check that the token's account can see the repository, that the token has ${needs}, and "host" in agentq.json.`
     : undefined;
   return new AgentqError("host-error", message, { details, hint });
 }
