@@ -209,6 +209,13 @@ test("a permanent ssh refusal shows the server's reason and is not retried", () 
       [framed("The project could not be found."), /"The project could not be found."/],
       ["fatal: 'rate-limited.git' does not appear to be a git repository\n", /does not appear/],
       ["If we are busy, try again later.\nERROR: Repository not found.\n", /not found/],
+      [
+        "Warning: Permanently added 'x' (ED25519) to the list of known hosts.\r\n" +
+        "ERROR: The organization enforces SAML SSO.\nAuthorize this key.\n\nVisit the manual.\n",
+        /: "ERROR: The organization enforces SAML SSO. Authorize this key. Visit the manual."/,
+      ],
+      [framed("Your account is blocked.\nremote: Ask the owner."), /"Your .* Ask the owner."/],
+      [`${"Welcome.\n".repeat(500)}No access.\n`, /: "….{990}No access\."/],
     ] as const
   ) {
     const end = { exit: 1, killedBy: null, name: "x", command: "git-upload-pack", opened: false };
