@@ -109,7 +109,9 @@ describe("merging", () => {
     assert.equal(made[0]!.commit, made[1]!.commit);
     const content = Buffer.from(made[0]!.objects.read(made[0]!.commit).data).toString();
     assert.match(content, new RegExp(`^tree .*\nparent ${tip}\nparent ${candidate}\n`));
-    assert.match(content, /\nauthor agentq <agentq@localhost> 1700000000 \+0000\n/);
+    const author = git(other, "show", "-s", "--format=%an <%ae>", candidate);
+    assert.ok(content.includes(`\nauthor ${author} 1700000000 +0000\n`), content);
+    assert.match(content, /\ncommitter agentq <agentq@localhost> 1700000000 \+0000\n/);
     assert.match(content, /\n\nfirst second  ?\[31m\n\nAgentq-Ticket: 7\n/);
     const tree = git(other, "merge-tree", "--write-tree", tip, candidate);
     assert.equal(made[0]!.tree, tree);

@@ -13,7 +13,7 @@ import { byNameAt } from "../by-name.ts";
 import { hash } from "../../../platform/hash.ts";
 import { listedPaths } from "../../../merge/listed-paths.ts";
 import { claimedCandidate } from "../merge-commit.ts";
-import { authored } from "../messages.ts";
+import { authored } from "../authored.ts";
 
 export interface Summary {
   readonly oid: Oid;

@@ -14,21 +14,27 @@ async function moved(settings: object) {
   return branch;
 }
 
-test("the default merge commit has the released bytes, and a trailer for each accepted finding", async () => {
+test("the default merge commit has the task's author, and a trailer for each accepted finding", async () => {
   const branch = await moved({});
   const { tip } = branch;
-  const candidate = branch.commit(branch.base, "Add a\n\nWhy.", { a: "a" });
+  const candidate = branch.commit(branch.base, "Add a\n\nWhy.", { a: "a" }, ZOE);
   const made = await branch.add(candidate, { drops: ["x"], accepts: ["1a2b", "3c4d"] });
   assert.equal(
     Buffer.from(made.objects.read(made.commit).data).toString(),
     `tree ${made.tree}\nparent ${tip}\nparent ${candidate}\n` +
-      "author agentq <agentq@localhost> 1700000000 +0000\n" +
+      `author ${ZOE} 1700000000 +0000\n` +
       "committer agentq <agentq@localhost> 1700000000 +0000\n\n" +
       `Add a\n\nAgentq-Ticket: 0\nAgentq-Candidate: ${candidate}\n` +
       "Agentq-Drop: x\nAgentq-Accept: 1a2b\nAgentq-Accept: 3c4d\n",
   );
   assert.equal(made.method, undefined);
   assert.deepEqual(await branch.publish(), [made.commit]);
+});
+
+test("a merge commit is by agentq if the task's author has no address", async () => {
+  const branch = await moved({});
+  const made = await branch.land(branch.commit(branch.base, "Add a", { a: "a" }, "Ann <>"));
+  assert.equal(branch.git("show", "-s", "--format=%ae", made.commit), "agentq@localhost");
 });
 
 for (const method of ["merge", "squash", "rebase"]) {
