@@ -132,6 +132,30 @@ test(
   },
 );
 
+test(
+  "behind a proxy that takes only branches, nothing stays in the outbox",
+  github,
+  async (repo) => {
+    seed(repo, null);
+    repo.state.denied = /graphql/;
+    const { intercept } = repo.server;
+    repo.server.intercept = (exchange, response) => {
+      const commands = exchange.url.endsWith("/git-receive-pack") ? String(exchange.body) : "";
+      const isDenied = / refs\/(?!heads\/)| 0{40} refs\//.test(commands);
+      return isDenied ? Boolean(response.writeHead(403).end()) : intercept!(exchange, response);
+    };
+    const agent = agentOf(repo);
+    await runJson(agent, ["init", "--verify-cmd", "true"]);
+    const { error } = await runJson(agent, ["submit", "-m", "Set up"], 2);
+    git(agent.dir, "config", "agentq.namespace", /--namespace (\S+)/.exec(error.hint)![1]);
+    agentCommit(agent, { work: "1\n" });
+    const { outcome, warnings = [] } = await runJson(agent, ["submit"]);
+    assert.deepEqual([outcome, warnings], ["landed", []]);
+    assert.deepEqual((await runJson(agent, ["status"])).warnings ?? [], []);
+    await runJson(agent, ["flush"]);
+  },
+);
+
 scenario("a project's copy without a remote is not sent to a local origin", async () => {
   const agent = makeAgent(makeOrigin());
   git(agent.dir, "remote", "remove", "origin");
