@@ -8,7 +8,7 @@ import { isGitlinkMode } from "../objects/tree.ts";
 import { quotePath } from "../paths/path-quote.ts";
 import { pathFromBytes } from "../paths/quote.ts";
 import { openRepository, type Repository } from "../repository/repository.ts";
-import { headTree, uncommittedChanges, unstagedChanges } from "./status.ts";
+import { headTree, type StatusOptions, uncommittedChanges, unstagedChanges } from "./status.ts";
 import { filesInFolder } from "./submodules.ts";
 import { nestedHead, type Tracked, untrackedPaths } from "./untracked.ts";
 import { openWorkTree } from "./work-tree.ts";
@@ -20,8 +20,10 @@ export interface Edits {
   readonly hasSubmodules: boolean;
 }
 
+type Options = Pick<StatusOptions, "skipsFilters">;
+
 /** @throws `io-error` if a directory cannot be listed, and as `uncommittedChanges` */
-export function findEdits(repository: Repository, workTree: string): Edits {
+export function findEdits(repository: Repository, workTree: string, options: Options = {}): Edits {
   const files = openWorkTree(workTree);
   const index = join(repository.gitDir, "index");
   const scanned: Tracked[] = [];
@@ -34,8 +36,8 @@ export function findEdits(repository: Repository, workTree: string): Edits {
   // A scan never proves a submodule unchanged, so its entries include them all.
   const { entries } = scan ?? readIndex(index, repository.objects);
   const changes = scan === null
-    ? uncommittedChanges(repository)
-    : [...unstagedChanges(repository, workTree, { ...scan, cacheTree: null })];
+    ? uncommittedChanges(repository, options)
+    : [...unstagedChanges(repository, workTree, { ...scan, cacheTree: null }, options)];
   const allExist = scan !== null && changes.every(({ kind }) => kind === "modified");
   const untracked = untrackedPaths(
     repository,
@@ -52,7 +54,7 @@ export function findEdits(repository: Repository, workTree: string): Edits {
     ...changes,
     ...gitlinks.filter((gitlink) =>
       submodules.includes(gitlink)
-        ? isEdited(workTree, gitlink)
+        ? isEdited(workTree, gitlink, options)
         : filesInFolder(files, gitlink.path).length > 0
     ),
   ];
@@ -60,11 +62,12 @@ export function findEdits(repository: Repository, workTree: string): Edits {
   return { paths: [...paths], hasSubmodules: submodules.length > 0 };
 }
 
-function isEdited(workTree: string, { path, oid }: TreeLeaf): boolean {
+function isEdited(workTree: string, { path, oid }: TreeLeaf, options: Options): boolean {
   const directory = join(workTree, pathFromBytes(path));
   const submodule = openRepository(directory);
   try {
-    return submodule.head().oid !== oid || findEdits(submodule, directory).paths.length > 0;
+    return submodule.head().oid !== oid ||
+      findEdits(submodule, directory, options).paths.length > 0;
   } finally {
     submodule.close();
   }

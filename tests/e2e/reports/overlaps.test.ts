@@ -56,6 +56,17 @@ scenario("an edit is not answered from the cache of status", async () => {
   assert.equal(await overlaps(ada), undefined);
 });
 
+scenario("status runs no clean filter to find the edits", async () => {
+  const origin = makeOrigin({ files: { ...files, ".gitattributes": "c filter=slow\n" } });
+  const [ada, ben] = [makeAgent(origin), makeAgent(origin)];
+  await submit(ben, "a", "Change a");
+  const mark = join(tempDir(), "ran");
+  git(ada.dir, "config", "filter.slow.clean", `: > ${mark}; cat`);
+  for (const path of ["a", "c"]) write(ada.dir, path, "X\n");
+  assert.deepEqual((await overlaps(ada))[0].paths, ["a"]);
+  assert.ok(!fs.existsSync(mark));
+});
+
 overOne(
   "https",
   "the hook tells another worktree's landing once, but not at a stop",
@@ -66,7 +77,8 @@ overOne(
     write(ada.dir, "a", "mine\n");
     await submit(ben, "a", "Change a");
     assert.equal(await hook(ada, { hook_event_name: "Stop" }), null);
-    makeDue(ada);
+    assert.ok(!fs.existsSync(duePath(ada)), "nothing keeps a watching hook alive");
+    await submit(ben, "d", "Add d");
     assert.equal(await notice(ada), told(0, "a"));
     await submit(ben, "c", "Change c");
     assert.equal(await hook(ada), null);

@@ -64,19 +64,17 @@ export async function tellNews(
       return;
     }
     let hasTold = false;
-    let isPostponed = false;
     try {
       const views = needsOrigin(context) ? await readOrigin(context) : [];
-      const overlap = await overlapNotice(context, views).catch(() => null);
-      isPostponed = interrupts && overlap !== null;
-      await tell(context, say, interrupts ? null : overlap);
+      const overlap = interrupts ? null : await overlapNotice(context, views).catch(() => null);
+      await tell(context, say, overlap);
       hasTold = true;
     } finally {
       // A writer changes the record first, and this file second. In the opposite order, no change can be missed.
       fs.rmSync(duePath(gitDir), { force: true });
       const tasks = ownTasks(context);
       if (tasks.some(hasUntoldNews)) setDue(gitDir, hasTold ? "now" : "later");
-      else if (isPostponed || tasks.some(isUndecided)) setDue(gitDir, "later");
+      else if (tasks.some(isUndecided)) setDue(gitDir, "later");
     }
   } finally {
     fs.closeSync(fd);
