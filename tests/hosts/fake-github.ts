@@ -37,10 +37,12 @@ function mergeState(state: FakeState, pull: FakePull): string {
 function rules(state: FakeState): object[] {
   const { protection, canFastForward } = state;
   const checks = state.requiredChecks().map((context) => ({ context }));
-  if (protection === null) return [];
+  if (protection === null || protection.isClassic) return [];
   const approvals = protection.approvals ?? 0;
   return [
-    { type: "pull_request", parameters: { required_approving_review_count: approvals } },
+    ...protection.onlyChecks
+      ? []
+      : [{ type: "pull_request", parameters: { required_approving_review_count: approvals } }],
     ...checks.length === 0
       ? []
       : [{ type: "required_status_checks", parameters: { required_status_checks: checks } }],
@@ -61,6 +63,12 @@ function routes(state: FakeState): Route[] {
       protected: state.protection !== null,
       protection: { required_status_checks: { enforcement_level: "off", contexts: [] } },
     }]],
+    [
+      `GET ${REPO}/branches/main/protection`,
+      {},
+      () =>
+        state.protection?.isClassic ? [200, { allow_force_pushes: { enabled: false } }] : NOT_FOUND,
+    ],
     [`GET ${REPO}/rules/branches/main`, PAGED, ({ page }) => [200, page(rules(state))]],
     [`GET ${REPO}/rulesets/7`, {}, () => [200, {
       current_user_can_bypass: state.protection?.exempt ? "always" : "never",
@@ -97,7 +105,13 @@ function routes(state: FakeState): Route[] {
     }],
     ["POST /api/graphql", { query: text, variables }, ({ input }) => {
       if (input.query.includes("refUpdateRule")) {
-        return [200, { data: { repository: { ref: { refUpdateRule: null } } } }];
+        const classic = {
+          requiredApprovingReviewCount: 0,
+          requiresLinearHistory: false,
+          requiresSignatures: false,
+        };
+        const refUpdateRule = state.protection?.isClassic ? classic : null;
+        return [200, { data: { repository: { ref: { refUpdateRule } } } }];
       }
       const pull = state.pulls[Number(variables.parse(input.variables).number) - 1];
       const decision = state.lacksApproval(pull) ? "REVIEW_REQUIRED" : "APPROVED";
@@ -116,5 +130,11 @@ export const github: Dialect = {
   unauthorized: { message: "Bad credentials" },
   forbidden: { message: "Resource not accessible by integration" },
   acceptsGreenPush: true,
+  refusal: (state) =>
+    [
+      "error: GH013: Repository rule violations found for refs/heads/main.",
+      ...state.protection?.onlyChecks ? [] : ["- Changes must be made through a pull request."],
+      ...state.requiredChecks().map((name) => `- Required status check "${name}" is expected.`),
+    ].join("\n\n"),
   routes,
 };

@@ -200,5 +200,6 @@ export const gitlab: Dialect = {
   unauthorized: { message: "401 Unauthorized" },
   forbidden: { error: "insufficient_scope" },
   acceptsGreenPush: false,
+  refusal: () => "GitLab: You are not allowed to push code to protected branches on this project.",
   routes,
 };

@@ -70,6 +70,8 @@ export interface Dialect {
   readonly forbidden: object;
   /** Whether the head of a green, approved pull request may be pushed to main. */
   readonly acceptsGreenPush: boolean;
+  /** What it says to a direct push to a protected main. */
+  refusal(state: FakeState): string;
   routes(state: FakeState): Route[];
 }
 
@@ -168,7 +170,7 @@ export class FakeState {
 const PRE_RECEIVE = `#!/bin/sh
 while read -r old new ref; do
   if [ -n "$REMOTE_USER" ] && [ "$ref" = refs/heads/main ] && ! grep -qe any -e "$new" pushable; then
-    cat "objection-$new" >&2 2>/dev/null || echo "main is a protected branch" >&2; exit 1
+    cat "objection-$new" >&2 2>/dev/null || cat refusal >&2; exit 1
   fi
 done
 `;
@@ -237,6 +239,7 @@ export async function startFake(dialect: Dialect): Promise<FakeRepository> {
   server.intercept = (exchange, response) => {
     if (exchange.url.endsWith("/git-receive-pack")) {
       writeFileSync(join(dir, "pushable"), pushable());
+      writeFileSync(join(dir, "refusal"), `${dialect.refusal(state)}\n`);
     }
     if (!/^\/(api|storage)\//.test(exchange.url)) return false;
     const headers: Record<string, string> = { "content-type": "application/json" };
@@ -266,6 +269,7 @@ export async function startFake(dialect: Dialect): Promise<FakeRepository> {
     state,
     protect: async (protection = {}) => void (state.protection = protection),
     forbidFastForward: async () => void (state.canFastForward = false),
+    allowFastForward: async () => void (state.canFastForward = true),
     report: async (commit, result, name = "ci") => state.report({ commit, name, state: result }),
     openPull: async (source, title = source) => (state.open(source, title, "") as FakePull).number,
     async openFork() {

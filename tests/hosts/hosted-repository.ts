@@ -24,6 +24,10 @@ export interface Protection {
   readonly checks?: readonly string[];
   /** A push to a pull request dismisses its approval. */
   readonly dismisses?: boolean;
+  /** On GitHub, the ruleset has only the checks, and no rule about pull requests. */
+  readonly onlyChecks?: boolean;
+  /** On GitHub, there is no ruleset, but a classic rule that forbids force-pushes. */
+  readonly isClassic?: boolean;
 }
 
 export interface HostedRepository {
@@ -41,6 +45,8 @@ export interface HostedRepository {
   protect(protection?: Protection): Promise<void>;
   /** Changes a setting so that no pull request can fast-forward main. */
   forbidFastForward(): Promise<void>;
+  /** Undoes that. The owners of the real GitHub and GitLab lack it. */
+  allowFastForward?(): Promise<void>;
   report(commit: string, state: JobState, job?: string): Promise<void>;
   openPull(source: string, title?: string): Promise<number>;
   closePull(number: number): Promise<void>;

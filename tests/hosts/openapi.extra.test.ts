@@ -72,6 +72,8 @@ scenario("every route of the fake takes and gives what GitHub describes", async 
     await host.comment(1, "Landed.", signal);
     await host.closePull(1, signal);
     await host.pull(2, signal);
+    await repo.protect({ checks: [], exempt: true, isClassic: true });
+    await host.rules(signal);
 
     for (const call of state.calls) if (call.path !== "/api/graphql") assertDescribed(call);
     const unused = github.routes(state).map(([route]) => route).filter((route) =>

@@ -29,6 +29,7 @@ export function giteaOwner({ owner: api, ownerName, agent }: Accounts): Owner {
       await allowFastForward(true);
     },
     forbidFastForward: () => allowFastForward(false),
+    allowFastForward: () => allowFastForward(true),
     async report(commit, state, context = "ci") {
       await api("POST", `/statuses/${commit}`, { state, context, target_url: jobUrl(context) });
     },

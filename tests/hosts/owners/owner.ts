@@ -17,6 +17,7 @@ export interface Owner extends
     HostedRepository,
     | "protect"
     | "forbidFastForward"
+    | "allowFastForward"
     | "report"
     | "openPull"
     | "closePull"
