@@ -76,7 +76,9 @@ scenario("a lander that knows only the three chains works in a queue with lanes"
     "good",
   ]);
   const first = start(agents[1], ["wait", "1"]);
-  await until("a claimed run", () => runs().length === 1);
+  // A run may start before its claim has been pushed.
+  const isClaimed = () => /main\/spec\/1/.test(git(origin.dir, "for-each-ref"));
+  await until("a claimed run", () => runs().length === 1 && isClaimed());
   first.kill("SIGTERM");
   await first.done;
   assert.match(git(origin.dir, "for-each-ref"), /main\/spec\/1/);
