@@ -57,6 +57,7 @@ const SOURCES = {
 const OMISSIONS = [
   // The worktree records its branch.
   `${COMMANDS}tasks/shared/document.ts: ANY_BRANCH`,
+  `${COMMANDS}tasks/wait/unsubmitted.ts: ANY_BRANCH`,
   // The branch is gone.
   `${COMMANDS}wait.ts: branch`,
   // The key belongs to another task.
@@ -64,6 +65,9 @@ const OMISSIONS = [
   `${SUBMISSION}sharing/key.ts: key`,
   // The branch forbids the check.
   "src/landing/clone/tasks/refusal/table.ts: verifyCmd",
+  // The rejected ticket may be another task's, whose record has them.
+  "src/landing/lander/loop/rejected.ts: key",
+  "src/landing/lander/loop/rejected.ts: verifyCmd",
   // The repair of a branch is another task.
   "src/landing/lander/train/broken/advice.ts: key",
   "src/landing/lander/train/broken/advice.ts: verifyCmd",

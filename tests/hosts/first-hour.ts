@@ -6,7 +6,7 @@ import { join } from "node:path";
 import process from "node:process";
 import { stepsOf } from "../e2e/docs/transcript.ts";
 import { scenario } from "../e2e/harness/scenario.ts";
-import { git } from "../helpers/git.ts";
+import { git, write } from "../helpers/git.ts";
 import { agentOf, type HostedRepository, seed, startCi } from "./hosted-repository.ts";
 
 const README = readFileSync(join(import.meta.dirname, "../../README.md"), "utf8");
@@ -20,6 +20,9 @@ const MAKEFILE = ".PHONY: test\ntest:\n\t@grep -q hello README && echo 1 test pa
 const nothing = null;
 const submit = (user) => user.follow(FIRST_SUBMIT);
 const submitWithoutReading = (user) => user.type(FIRST_SUBMIT);
+/** `init` writes such settings while it cannot read the branch's rules. */
+const submitLocalSettings = (user) =>
+  user.follow(`echo '{"verify": ["make test"]}' > agentq.json; ${FIRST_SUBMIT}`);
 
 const BRANCHES = {
   "an open branch": { protection: null, takesPushes: true, beginnings: [nothing] },
@@ -31,7 +34,7 @@ const BRANCHES = {
   "required pull requests": {
     protection: { checks: [] },
     takesPushes: false,
-    beginnings: [nothing, submit],
+    beginnings: [nothing, submit, submitLocalSettings],
   },
   "a required check": {
     protection: { onlyChecks: true },
@@ -76,7 +79,13 @@ function newcomer(repository: HostedRepository) {
     const commands = [...output.matchAll(/\brun(?: in the clone .*)?: (agentq .*)$/gm)];
     assert.notEqual(commands.length, 0, transcript);
     if (/owner change that setting on the host/.test(output)) await repository.allowFastForward();
+    const [, entry] = /Add (\{.*\}) to "verify" there/.exec(output) ?? [];
     for (const command of commands.flatMap(([, chain]) => chain.split(" && "))) {
+      if (entry && command.startsWith("agentq submit")) {
+        const settings = JSON.parse(readFileSync(join(dir, "agentq.json"), "utf8"));
+        settings.verify.push(JSON.parse(entry));
+        write(dir, "agentq.json", JSON.stringify(settings));
+      }
       assert.ok(!(await type(command)).failed, transcript);
     }
   }
