@@ -1,9 +1,11 @@
 /** The landing queue's commands. Each passes its flags to the client, prints the result and returns an exit code. */
-import { taskOrTicketName } from "../../src/landing/client/commands/presentation.ts";
+import {
+  assertTaskOrKey,
+  taskOrTicketName,
+} from "../../src/landing/client/commands/presentation.ts";
 import { spell } from "../../src/advice/spell.ts";
 import { AgentqError, isAgentqError } from "../../src/errors.ts";
 import { stateFlags } from "../../src/landing/client/call/context.ts";
-import { assertTaskOrKey } from "../../src/landing/client/call/key.ts";
 import type { CallOptions, Client } from "../../src/landing/client/commands/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import { sourceOf } from "../args/settings.ts";

@@ -4,11 +4,11 @@ import { Buffer } from "node:buffer";
 // The SDK needs the full build of zod, whose schemas can describe themselves as JSON Schema.
 import * as z from "zod";
 import { AgentqError } from "../../src/errors.ts";
-import { assertTaskOrKey } from "../../src/landing/client/call/key.ts";
 import type { Client, ClientOptions } from "../../src/landing/client/commands/mod.ts";
 import type { ResultDocument } from "../../src/landing/client/commands/schemas.ts";
 import type { Flags } from "../args/spec.ts";
 import { excerpt, MAX_LINES } from "../output/short.ts";
+import { assertTaskOrKey } from "../../src/landing/client/commands/presentation.ts";
 
 type Options = Pick<ClientOptions, "repo" | "branch" | "signal" | "onProgress"> & {
   onResult(): boolean;

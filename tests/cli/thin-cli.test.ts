@@ -46,7 +46,7 @@ test("each flag is an option of its method, with the same default and minimum", 
         continue;
       }
       // These name the target, in place of the argument.
-      if (where === "show --key" || where === "revert --key") continue;
+      if (["show --key", "revert --key", "cancel --key"].includes(where)) continue;
       assert.ok(schema, where);
       const unset = kind === "boolean" ? false : multiple ? [] : undefined;
       assert.deepEqual(schema.parse(undefined), defaults[name] ?? unset, where);

@@ -21,7 +21,10 @@ story(
       "repair",
       "One\n\nThe whole job.",
     ]);
-    assert.deepEqual((await ada.json("status")).open, [failed]);
+    // A list of tasks leaves the feedback out.
+    const { feedback, ...listed } = failed;
+    assert.match(feedback, /one\.c:1:1: error/);
+    assert.deepEqual((await ada.json("status")).open, [listed]);
     for (const words of ["status 7", "status --key other", "wait --key other"]) {
       assert.equal((await ben.json(words)).error.code, "task-unknown");
     }
