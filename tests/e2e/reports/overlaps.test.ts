@@ -56,6 +56,14 @@ scenario("an edit is not answered from the cache of status", async () => {
   assert.equal(await overlaps(ada), undefined);
 });
 
+scenario("a landing does not mark the checkouts of checks as due", async () => {
+  const ada = makeAgent(makeOrigin({ files }));
+  await submit(ada, "a", "Change a");
+  const names = fs.readdirSync(join(ada.dir, ".git/worktrees"), { recursive: true });
+  assert.notEqual(names.length, 0);
+  assert.deepEqual(names.filter((name) => name.endsWith("agentq-due")), []);
+});
+
 scenario("status runs no clean filter to find the edits", async () => {
   const origin = makeOrigin({ files: { ...files, ".gitattributes": "c filter=slow\n" } });
   const [ada, ben] = [makeAgent(origin), makeAgent(origin)];
