@@ -1,4 +1,5 @@
 /** Describes why a job failed, in a text of bounded length. */
+import { type LetterKind, packReason } from "../letter-kind.ts";
 
 /** In characters. The store keeps every reason in its state file, which has a size limit. */
 const MAX_REASON = 2000;
@@ -19,6 +20,20 @@ const summaries = new WeakMap<Error, string>();
 export function withSummary(error: Error, summary: string): Error {
   summaries.set(error, summary);
   return error;
+}
+
+const kinds = new WeakMap<Error, LetterKind>();
+
+/** Records the `kind` and `parent` of the dead letter that `error` makes. Each is a name, such as a message's id. */
+export function withKind(error: Error, kind: LetterKind): Error {
+  kinds.set(error, kind);
+  return error;
+}
+
+/** What a backend keeps of an error: its reason, with its kind. */
+export function reasonToStore(error: unknown, options: { isPublic?: boolean }): string {
+  const kind = error instanceof Error ? kinds.get(error) : undefined;
+  return packReason(failureReason(error, options), kind);
 }
 
 /** The message of what a handler threw, followed by those of its causes. A public reason has no output of a program. */

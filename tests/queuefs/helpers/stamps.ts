@@ -4,7 +4,7 @@ import { test } from "node:test";
 import type { QueueBackend, Stamp } from "../../../src/queuefs/contract.ts";
 import { callerOwner } from "../../../src/queuefs/owner.ts";
 import { startWorker } from "../../../src/queuefs/worker.ts";
-import { Deferral, PermanentFailure } from "../../../src/queuefs/worker/reason.ts";
+import { Deferral, PermanentFailure, withKind } from "../../../src/queuefs/worker/reason.ts";
 import { wasCancelled } from "../../../src/queuefs/worker/renewal.ts";
 import { bytes } from "./redis.ts";
 
@@ -53,6 +53,41 @@ export function stampConformance(backendOf: () => QueueBackend): void {
     await backend.purge?.({ apply: true });
     assert.deepEqual((await backend.messages("kept")).map(stamp), [[token, 2]]);
     await backend.remove("kept");
+  });
+
+  test("a dead letter keeps its kind and parent beside its reason, until a retry", async () => {
+    const backend = backendOf();
+    await backend.create("kinds");
+    const parent = "p".repeat(100);
+    const lookalike = "output\nagentq:kind=dismissed&parent=";
+    const errors: Record<string, Error> = {
+      both: withKind(new PermanentFailure("waits"), { kind: "follows", parent }),
+      long: withKind(new PermanentFailure("x".repeat(5000)), { kind: "blocked" }),
+      plain: new PermanentFailure("no"),
+      lookalike: new PermanentFailure(lookalike),
+    };
+    await backend.enqueue("kinds", Object.keys(errors).map((id) => ({ ...message, id })));
+    const work = () =>
+      startWorker(backend, "kinds", ({ id }) => Promise.reject(errors[id]), quick).done;
+    await work();
+    await backend.purge?.({ apply: true });
+    const letters = await backend.failed.list("kinds");
+    assert.deepEqual(
+      letters.map((one) => [one.reason.replace(/^x+\n…\nx+$/, "x"), one.kind, one.parent]),
+      [
+        ["waits", "follows", parent],
+        ["x", "blocked", undefined],
+        ["no", undefined, undefined],
+        [lookalike, undefined, undefined],
+      ],
+    );
+    assert.deepEqual(await backend.failed.show("kinds", "both"), letters[0]);
+    await backend.failed.retry("kinds", ["both"]);
+    errors.both = errors.plain!;
+    await work();
+    const again = await backend.failed.show("kinds", "both");
+    assert.deepEqual([again.reason, again.kind, again.parent], ["no", undefined, undefined]);
+    await backend.remove("kinds");
   });
 
   test("a retry adds its note to a text, keeps the token, and refuses to damage JSON", async () => {

@@ -2,6 +2,7 @@
 import * as z from "zod/mini";
 import { textOf } from "../../../platform/utf8.ts";
 import type { DeadLetter, Delivery, Receipt, Settlement } from "../../contract.ts";
+import { unpackReason } from "../../letter-kind.ts";
 import { callerPrefix } from "../../owner.ts";
 import { decodeEnvelope } from "../../payload.ts";
 import type { Argument } from "./call.ts";
@@ -60,6 +61,7 @@ export function deadLetter(queue: string, [name, facts, payload, score]: Reply[]
     failedId,
     queue,
     ...known,
+    ...unpackReason(known.reason),
     failedAt: score === null ? null : Math.floor(Number(text(score)) / 1000),
     ...(readable ? decoded : { data: null }),
     raw: readable || raw === null ? null : textOf(raw) ?? new TextDecoder().decode(raw),

@@ -3,6 +3,7 @@ import { Buffer } from "node:buffer";
 import { textOf } from "../../../platform/utf8.ts";
 import { freeFailedId } from "../../../store/names.ts";
 import type { DeadLetter } from "../../contract.ts";
+import { unpackReason } from "../../letter-kind.ts";
 import { withNote } from "../../note.ts";
 import { decodeEnvelope, encodeEnvelope } from "../../payload.ts";
 import { retriedStamp } from "../../stamp.ts";
@@ -116,7 +117,7 @@ function letter(row: Record<string, unknown>): DeadLetter {
     queue: String(row.queue_name),
     id: String(row.message_id),
     // Read as bytes, because Deno truncates text at the first NUL.
-    reason: Buffer.from(row.reason as Uint8Array).toString("utf8"),
+    ...unpackReason(Buffer.from(row.reason as Uint8Array).toString("utf8")),
     attempts: Number(row.attempts),
     failedAt: Number(row.failed_at),
     ...(readable ? decoded : { data: null }),

@@ -3,6 +3,7 @@ import { isAgentqError } from "../../../errors.ts";
 import { textOf } from "../../../platform/utf8.ts";
 import type { ShownFailed, Store } from "../../../store/mod.ts";
 import type { DeadLetter, DeadLetters } from "../../contract.ts";
+import { unpackReason } from "../../letter-kind.ts";
 import { checkQueueName } from "../../names.ts";
 import { withNote } from "../../note.ts";
 import { idInUse, noDeadLetter, unreadable } from "../shared.ts";
@@ -80,7 +81,7 @@ function deadLetter({ entry, claim }: ShownFailed): DeadLetter {
     failedId: entry.failedId,
     queue: entry.queue,
     id: entry.id,
-    reason: entry.reason,
+    ...unpackReason(entry.reason),
     attempts: (entry.attempts ?? 0) + 1,
     failedAt: null,
     ...(readable ? decoded : { data: null }),
