@@ -1,7 +1,6 @@
 /** The step that submits the agent's work. It ends with the event `submitted` or `stopped`. */
 import { spell } from "../../advice/spell.ts";
 import { type AgentqError, type ErrorCode, isAgentqError } from "../../errors.ts";
-import { listPaths } from "../../git/paths/path-quote.ts";
 import {
   splitReport,
   type TaskStatusDocument,
@@ -12,15 +11,13 @@ import { baseOf } from "../clone/edits.ts";
 import { onAllowedBranch } from "../clone/own-branch.ts";
 import { keptAfterScrub } from "../clone/scrubbed.ts";
 import { hasOwnCommits, workOutsideHead } from "../clone/stray-work.ts";
-import type { Stop } from "../rules/events.ts";
-import { NO_CHANGE, NOT_NEEDED } from "../rules/letters.ts";
+import { type Objection, stopBeforeSubmit, UNCHANGED } from "../rules/stops.ts";
 import { newestTicket } from "../rules/task.ts";
 import { isFault } from "../base/faults.ts";
 import type { Delivery, Key } from "./delivery.ts";
 import { withTrailers } from "../base/ownership.ts";
 
 type Task = TaskStatusDocument | null;
-type Objection = Omit<Stop, "command">;
 
 /** The stops of `submit` that an edit can answer. Every other question is left to a person. */
 const FOR_THE_AGENT: readonly ErrorCode[] = [
@@ -41,8 +38,6 @@ const OF_THE_TASK: readonly ErrorCode[] = [
   "task-cancelled",
   "key-conflict",
 ];
-
-const UNCHANGED: Objection = { kind: "unchanged", reason: NO_CHANGE };
 
 /** Whether `scrub` answers the stop and changes no file. It would restore deleted ones, which the job may have meant. */
 function isScrubbable({ code, details }: AgentqError): boolean {
@@ -97,32 +92,17 @@ export async function submit(delivery: Delivery, known: Key): Promise<Key> {
   if (isSubmitted && !isEdited && task?.tickets.some(({ candidate }) => candidate === head)) {
     return await end(null);
   }
-  const strays = isSubmitted ? [] : inClone(clone, (opened) => workOutsideHead(opened, task));
-  if (strays.length > 0) {
-    const reason = `nothing was submitted, because the agent left work in ${strays.join(", ")}`;
-    return await end({ kind: "strays", reason });
-  }
-  const kept = isSubmitted ? [] : inClone(clone, keptAfterScrub);
-  if (kept.length > 0) {
-    const reason = `the agent has kept ${listPaths(kept)}, which the guard refuses. ` +
-      "A submit would leave that out";
-    return await end({ kind: "question", reason });
-  }
-  if (task === null && !isEdited && head === job.round?.tip) return await end(UNCHANGED);
-  if (
-    task === null && job.notNeeded !== null &&
-    (isEdited || hasOwnCommits(clone, delivery.run.target))
-  ) {
-    const reason = `it has changed files, although ${NOT_NEEDED}: ${job.notNeeded}`;
-    return await end({ kind: "question", reason });
-  }
-  const settings = permissionsChangedIn(clone, baseOf(clone, delivery.run.target.branch));
-  if (settings.length > 0) {
-    const reason = `it has changed ${
-      listPaths(settings)
-    }, from which later agents would take permissions or hooks`;
-    return await end({ kind: "question", reason });
-  }
+  const objection = stopBeforeSubmit({
+    hasTask: task !== null,
+    isSubmitted,
+    isUntouched: !isEdited && head === job.round?.tip,
+    hasWork: isEdited || hasOwnCommits(clone, delivery.run.target),
+    notNeeded: job.notNeeded,
+    strays: inClone(clone, (opened) => workOutsideHead(opened, task)),
+    kept: inClone(clone, keptAfterScrub),
+    settings: permissionsChangedIn(clone, baseOf(clone, delivery.run.target.branch)),
+  });
+  if (objection !== null) return await end(objection);
   await delivery.assertHeld();
   const call = () =>
     place.use((client) => client.submit({ ...checks, key, message, again, noWait: true }));

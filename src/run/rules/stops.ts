@@ -1,0 +1,68 @@
+/** Decides whether the agent's work may be submitted. The first row that applies stops it. */
+import { listPaths } from "../../git/paths/path-quote.ts";
+import type { Stop } from "./events.ts";
+import { NO_CHANGE, NOT_NEEDED } from "./letters.ts";
+
+export type Objection = Omit<Stop, "command">;
+
+export interface Findings {
+  readonly hasTask: boolean;
+  /** The agent has made a ticket itself in this round. */
+  readonly isSubmitted: boolean;
+  /** The clone has no edits, and HEAD is where the round began. */
+  readonly isUntouched: boolean;
+  /** The clone has edits, or commits that the branch lacks. */
+  readonly hasWork: boolean;
+  /** Why the agent has found no change needed. */
+  readonly notNeeded: string | null;
+  /** The places that have work outside HEAD. */
+  readonly strays: readonly string[];
+  /** The files that `scrub` has taken out of the commits, and that are still there. */
+  readonly kept: readonly string[];
+  /** The changed files from which agent programs take permissions or hooks. */
+  readonly settings: readonly string[];
+}
+
+export const UNCHANGED: Objection = { kind: "unchanged", reason: NO_CHANGE };
+
+const STOPS: readonly {
+  readonly kind: Stop["kind"];
+  applies(found: Findings): boolean;
+  reason(found: Findings): string;
+}[] = [
+  {
+    kind: "strays",
+    applies: ({ isSubmitted, strays }) => !isSubmitted && strays.length > 0,
+    reason: ({ strays }) =>
+      `nothing was submitted, because the agent left work in ${strays.join(", ")}`,
+  },
+  {
+    kind: "question",
+    applies: ({ isSubmitted, kept }) => !isSubmitted && kept.length > 0,
+    reason: ({ kept }) =>
+      `the agent has kept ${listPaths(kept)}, which the guard refuses. ` +
+      "A submit would leave that out",
+  },
+  {
+    kind: "unchanged",
+    applies: ({ hasTask, isUntouched }) => !hasTask && isUntouched,
+    reason: () => NO_CHANGE,
+  },
+  {
+    kind: "question",
+    applies: ({ hasTask, notNeeded, hasWork }) => !hasTask && notNeeded !== null && hasWork,
+    reason: ({ notNeeded }) => `it has changed files, although ${NOT_NEEDED}: ${notNeeded}`,
+  },
+  {
+    kind: "question",
+    applies: ({ settings }) => settings.length > 0,
+    reason: ({ settings }) =>
+      `it has changed ${listPaths(settings)}, ` +
+      "from which later agents would take permissions or hooks",
+  },
+];
+
+export function stopBeforeSubmit(found: Findings): Objection | null {
+  const stop = STOPS.find(({ applies }) => applies(found));
+  return stop ? { kind: stop.kind, reason: stop.reason(found) } : null;
+}
