@@ -11,7 +11,6 @@ const WORK = {
   notNeeded: null,
   strays: [],
   kept: [],
-  settings: [],
 };
 const IDLE = { isUntouched: true, hasWork: false };
 const LEFT = { strays: ["the stash"], kept: ["key.pem"] };
@@ -28,7 +27,6 @@ test("the first stop that applies decides", () => {
       [{ ...IDLE, hasTask: true }, null],
       [{ notNeeded: "It is there." }, /^question: it has changed files, .*: It is there\.$/],
       [{ notNeeded: "It is there.", hasTask: true }, null],
-      [{ settings: [".mcp.json"] }, /^question: it has changed \.mcp\.json/],
     ]
   ) {
     const stop = stopBeforeSubmit({ ...WORK, ...found });

@@ -5,9 +5,7 @@ import {
   splitReport,
   type TaskStatusDocument,
 } from "../../landing/client/commands/presentation.ts";
-import { permissionsChangedIn } from "../agent/programs/mod.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
-import { baseOf } from "../clone/edits.ts";
 import { onAllowedBranch } from "../clone/own-branch.ts";
 import { keptAfterScrub } from "../clone/scrubbed.ts";
 import { hasOwnCommits, workOutsideHead } from "../clone/stray-work.ts";
@@ -100,7 +98,6 @@ export async function submit(delivery: Delivery, known: Key): Promise<Key> {
     notNeeded: job.notNeeded,
     strays: inClone(clone, (opened) => workOutsideHead(opened, task)),
     kept: inClone(clone, keptAfterScrub),
-    settings: permissionsChangedIn(clone, baseOf(clone, delivery.run.target.branch)),
   });
   if (objection !== null) return await end(objection);
   await delivery.assertHeld();

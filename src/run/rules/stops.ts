@@ -19,8 +19,6 @@ export interface Findings {
   readonly strays: readonly string[];
   /** The files that `scrub` has taken out of the commits, and that are still there. */
   readonly kept: readonly string[];
-  /** The changed files from which agent programs take permissions or hooks. */
-  readonly settings: readonly string[];
 }
 
 export const UNCHANGED: Objection = { kind: "unchanged", reason: NO_CHANGE };
@@ -52,13 +50,6 @@ const STOPS: readonly {
     kind: "question",
     applies: ({ hasTask, notNeeded, hasWork }) => !hasTask && notNeeded !== null && hasWork,
     reason: ({ notNeeded }) => `it has changed files, although ${NOT_NEEDED}: ${notNeeded}`,
-  },
-  {
-    kind: "question",
-    applies: ({ settings }) => settings.length > 0,
-    reason: ({ settings }) =>
-      `it has changed ${listPaths(settings)}, ` +
-      "from which later agents would take permissions or hooks",
   },
 ];
 

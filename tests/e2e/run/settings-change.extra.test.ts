@@ -1,4 +1,4 @@
-/** A job that changes `agentq.json` needs a person. */
+/** A job that changes `agentq.json`, or the permissions of an agent program, needs a person. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
@@ -35,6 +35,29 @@ scenario("the agent's own submit stops too, in the clone and in a linked worktre
     assert.doesNotMatch(error.hint, /submit|AGENTQ/);
   }
   assert.match(world.show("agentq.json"), /broken/);
+});
+
+scenario("new permissions wait for a person, whoever submits them", async () => {
+  const world = await night(`${WITH_GIT}; mkdir -p .claude/hooks; echo $id > .claude/hooks/$id
+    test $id = run || agentq submit -m Widen --json > $MARKS/own; exit 0`);
+  for (const id of ["own", "run"]) await world.enqueue(id);
+  const jobs = await world.run(1);
+  const { error } = JSON.parse(fs.readFileSync(join(world.marks, "own"), "utf8"));
+  assert.equal(error.code, "job-changes-settings");
+  assert.deepEqual(world.files(), ["agentq.json", "list"]);
+  for (const id of ["own", "run"]) {
+    assert.match(jobs[id].reason, /changes \.claude\/hooks\/\w+, from which .* needs a person/);
+    assert.equal((await world.follow(jobs[id].command)).status, 0);
+    assert.equal(world.show(`.claude/hooks/${id}`), id);
+  }
+});
+
+scenario("review of agentq.json alone does not let new permissions pass", async () => {
+  const world = await night(`${WEAKEN}; echo '{"a": 1}' > .mcp.json`, {
+    settings: { review: ["/agentq.json"] },
+  });
+  await world.enqueue("a");
+  assert.match((await world.run(1)).a.reason, /^the job changes \.mcp\.json, from which/);
 });
 
 scenario("a job lands once its agent has undone the edit", async () => {

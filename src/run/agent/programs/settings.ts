@@ -13,11 +13,12 @@ import { treeOf } from "../../../git/objects/commit.ts";
 import { isFileMode, isGitlinkMode, isSymlinkMode } from "../../../git/objects/tree.ts";
 import { pathFromBytes } from "../../../git/paths/quote.ts";
 import type { Oid } from "../../../git/types.ts";
+import { RULES_FILE } from "../../../landing/settings/agent-settings.ts";
+import { meaningOf } from "../../../landing/settings/meaning.ts";
 import { treePaths } from "../../../merge/tree-paths.ts";
 import { writingTo } from "../../../platform/fs/durable.ts";
 import { inClone } from "../../clone/clones.ts";
 import { workIn } from "../../clone/edits.ts";
-import { meaningOf } from "./meaning.ts";
 
 /** The program would skip a file without failing, and so run without its rules. */
 export class BrokenSettings extends Error {}
@@ -49,7 +50,7 @@ export function writePrivate(clone: string, name: string, text: string): string 
 /** The files of rules in one of the clone's folders. */
 export const rulesIn = (clone: string, folder: string): string[] =>
   (attempt(() => fs.readdirSync(join(clone, folder))) ?? [])
-    .filter((name) => /\.(toml|rules)$/.test(name)).map((name) => join(folder, name));
+    .filter((name) => RULES_FILE.test(name)).map((name) => join(folder, name));
 
 const contains = (folder: string, path: string): boolean => `${path}/`.startsWith(`${folder}/`);
 

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { isDeepStrictEqual } from "node:util";
-import { meaningOf } from "../../src/run/agent/programs/meaning.ts";
+import { meaningOf } from "../../src/landing/settings/meaning.ts";
 
 const SKILL = ".claude/skills/a/SKILL.md";
 const EDITS = [

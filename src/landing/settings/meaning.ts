@@ -1,7 +1,7 @@
-/** What a program takes from a file of its settings. Two files with equal meanings give it the same permissions. */
+/** What an agent program takes from a file of its settings. Two files with equal meanings give it the same permissions. */
 import { parse as parseJson, type ParseError } from "jsonc-parser";
 import { parse as parseToml } from "smol-toml";
-import { attempt } from "../../../errors.ts";
+import { attempt } from "../../errors.ts";
 
 const FRONT_MATTER = /^\s*---.*\n((?:(?!---).*\n?)*)/;
 /** The keys that grant nothing, with their values. */
