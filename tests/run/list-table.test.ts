@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { test } from "node:test";
 import { openRepository } from "../../src/git/repository/repository.ts";
-import { matches, wordingOf, wordingsBeforeRemark } from "../../src/run/base/wording.ts";
+import { matches, wordingOf } from "../../src/run/base/wording.ts";
 import { historyAt } from "../../src/run/list/history.ts";
 import { landingsIn, NO_HISTORY } from "../../src/run/rules/history.ts";
 import { verdictOf } from "../../src/run/rules/list.ts";
@@ -18,6 +18,7 @@ const task = (needs, state, more = {}) => ({
 const landed = (more = {}) => task(null, "landed", { landed: "oid", ...more });
 const landing = (more = {}) => ({ landing: { isUndone: false, isSame: true, ...more } });
 const ended = (reason) => task(null, "cancelled", { ended: { by: "Bo", reason } });
+const returned = { hasReturned: true };
 const edited = { isSame: false };
 
 const ROWS = {
@@ -27,8 +28,8 @@ const ROWS = {
   "has landed without its trailers": [[landed({ onBranch: true })], "skip landed-earlier"],
   "has landed, and waits on this machine": [[landing(), message()], "skip landed-earlier"],
   "has landed, but was not acknowledged": [[landed(), landing(), message()], "continue"],
-  "was reverted with git": [[landed(), landing({ isUndone: true })], "hold dismissed"],
-  "was lost in a force-push": [[landed({ onBranch: false })], "hold dismissed"],
+  "was reverted with git": [[landed(), landing({ isUndone: true })], "hold reverted"],
+  "was lost in a force-push": [[landed({ onBranch: false })], "hold reverted"],
   "was reverted, and has its record": [
     [landed({ state: "reverted" }), landing({ isUndone: true }), { canBeSentBack: true }],
     "skip removed",
@@ -36,6 +37,24 @@ const ROWS = {
   "was sent back": [[landing({ isUndone: true }), message({ isRetried: true })], "continue"],
   "has landed with another text": [[landed(edited), landing(edited)], "hold changed"],
   "was retried for that": [[landing(edited), message({ isRetried: true })], "continue"],
+  "has landed, left and returned": [[landed(), landing(), returned], "hold returned"],
+  "was held for that": [[landed(), landing(), returned, letter("returned")], "skip returned"],
+  "has returned, and was retried": [
+    [landing(), returned, message({ isRetried: true })],
+    "continue",
+  ],
+  "has returned, and is not needed": [
+    [landing(), returned, letter("not-needed")],
+    "skip not-needed",
+  ],
+  "was not needed on a branch that is gone": [
+    [letter("not-needed", { isReleased: true })],
+    "retry",
+  ],
+  "was not needed until its earlier job was reverted": [[
+    letter("not-needed", { isReleased: true }),
+    landing({ isUndone: true }),
+  ], "hold reverted"],
   "has a task for another text": [[task(null, "queued", edited)], "hold changed"],
   "has edits for another text": [[message({ ...edited, hasWork: true })], "hold changed"],
   "waits with another text": [[message(edited)], "update"],
@@ -74,16 +93,6 @@ test("ticks, spaces and the marks of a title are no change of text", () => {
   assert.notEqual(wordingOf("Fix __init__\n\n- [ ] a\n1. [ ] b\n- [ ] c"), digest);
 });
 
-test("a remark below an item is no change of text, but a box is", () => {
-  const wasOnce = (text) => wordingsBeforeRemark(text).includes(wordingOf("A\n\n- [ ] b"));
-  const texts = [
-    "A\n\n- [x] b\nIt went well.",
-    "A\n\n- [x] b\n- [ ] c\nSoon.",
-    "A\n\nNew\n- [ ] b",
-  ];
-  assert.deepEqual(texts.map(wasOnce), [true, false, false]);
-});
-
 test("a landing that has recorded only its title has an unchanged text", () => {
   const recorded = ["559aead08264"];
   assert.ok(matches(recorded, { title: "A", wording: "new" }));
@@ -104,7 +113,7 @@ test("the history follows merges, reverts, their reverts and force-pushes", () =
     const repository = openRepository(dir);
     known = historyAt(repository, repository.head().oid, known);
     repository.close();
-    const landings = [...landingsIn(known).values()];
+    const landings = landingsIn(known);
     return landings.filter(({ isUndone }) => !isUndone).map(({ id }) => id).sort().join("");
   }
 

@@ -5,12 +5,13 @@ import type { DeadLetter, QueueBackend, RetryOptions } from "../../../src/queuef
 import { messageDocument } from "../../../src/queuefs/payload.ts";
 import { AgentqError, isAgentqError } from "../../../src/errors.ts";
 import { isQueueName } from "../../../src/queuefs/names.ts";
-import { CANCELLED, kindOfLetter } from "../../../src/run/rules/letters.ts";
 import { shownName } from "../../output/escape.ts";
 import type { CommandModule } from "../../args/spec.ts";
 import type { Context } from "../../context.ts";
 import { withListing } from "./all-stores.ts";
 import { milliseconds, onQueue, optionalState, printLines, shortReason } from "./common.ts";
+import { keepsOut } from "../../../src/run/rules/letters.ts";
+import { asJobLetter } from "../../../src/run/base/letters.ts";
 
 type Run = CommandModule["run"];
 
@@ -105,8 +106,9 @@ async function retryAll(
   const left: { failed: string; reason: string }[] = [];
   const chosen: string[] = [];
   const ids = new Set<string>();
-  for (const { failedId, id, data, reason } of await backend.failed.list(queue)) {
-    if (["dismissed", "not-needed"].includes(kindOfLetter(reason))) continue;
+  const letters = (await backend.failed.list(queue)).map(asJobLetter);
+  for (const { failedId, id, data, kind } of letters) {
+    if (keepsOut(kind) || kind === "not-needed") continue;
     if (data === null) left.push({ failed: failedId, reason: "its payload can't be read" });
     else if (ids.has(id)) {
       left.push({
@@ -176,13 +178,13 @@ export const prune: Run = onQueue(async (backend, context, [name, ...failedIds],
   for (const failedId of new Set(failedIds)) await backend.failed.show(name!, failedId);
   const before = age === undefined ? undefined : Date.now() - age;
   const state = optionalState(context);
-  const all = await backend.failed.list(name!);
+  const all = (await backend.failed.list(name!)).map(asJobLetter);
   // A cancelled job would return with its list, so it goes only by name.
-  const chosen = all.filter(({ failedId, reason, failedAt }) =>
-    (failedIds.length > 0 ? failedIds.includes(failedId) : reason !== CANCELLED) &&
+  const chosen = all.filter(({ failedId, kind, failedAt }) =>
+    (failedIds.length > 0 ? failedIds.includes(failedId) : kind !== "dismissed") &&
     (before === undefined || (failedAt ?? Infinity) < before)
   );
-  const keepsSome = failedIds.length === 0 && all.some(({ reason }) => reason === CANCELLED);
+  const keepsSome = failedIds.length === 0 && all.some(({ kind }) => kind === "dismissed");
   const names = keepsSome ? chosen.map(({ failedId }) => failedId) : failedIds;
   const pruned = keepsSome && names.length === 0 ? 0 : await backend.failed.prune(name!, {
     ...(names.length > 0 ? { failedIds: names } : {}),

@@ -12,7 +12,7 @@ import type { Context } from "../../context.ts";
 import type { DeadLetter, QueueBackend } from "../../../src/queuefs/contract.ts";
 import { partsOf } from "../../../src/run/base/wording.ts";
 import { MAX_JOBS } from "../../../src/run/rules/list-source.ts";
-import { CANCELLED, kindOfLetter } from "../../../src/run/rules/letters.ts";
+import { CANCELLED, keepsOut } from "../../../src/run/rules/letters.ts";
 import type { CommandModule, Flags } from "../../args/spec.ts";
 import {
   deliverable,
@@ -28,6 +28,8 @@ import { readLines, readMessage } from "./input-limit.ts";
 import { shortId } from "./short-id.ts";
 import { withPayloadWarnings } from "./unreadable.ts";
 import { MAX_DELAY_MS } from "../../../src/queuefs/arguments.ts";
+import { packReason } from "../../../src/queuefs/letter-kind.ts";
+import { asJobLetter } from "../../../src/run/base/letters.ts";
 
 type Run = CommandModule["run"];
 
@@ -153,7 +155,7 @@ async function failedItem(
   id: string,
 ): Promise<DeadLetter | undefined> {
   const letter = (await backend.failed.list(queue)).findLast((one) => one.id === id);
-  return letter && partsOf(letter).item !== null && kindOfLetter(letter.reason) !== "dismissed"
+  return letter && partsOf(letter).item !== null && !keepsOut(asJobLetter(letter).kind)
     ? letter
     : undefined;
 }
@@ -172,7 +174,8 @@ export const cancel: Run = onQueue(async (backend, context, [name, id], flags) =
   if (letter) before = await backend.failed.retry(name!, [letter.failedId]).then(ofId);
   const running = flags.running === true || Boolean(letter);
   // Without this dead letter, the job's list would add it again.
-  const options = before.some((one) => partsOf(one).item !== null) ? { reason: CANCELLED } : {};
+  const reason = packReason(CANCELLED, { kind: "dismissed" });
+  const options = before.some((one) => partsOf(one).item !== null) ? { reason } : {};
   // The waiting message goes first, because it would start as soon as the running one is gone.
   if (await backend.cancel(name!, id!, options)) removed.push("pending");
   if (running && await backend.cancel(name!, id!, { ...options, running })) {

@@ -1,7 +1,7 @@
 /** The landing queue of a job, for the calls that need no clone of the job. */
 import { attempt, isAgentqError } from "../../errors.ts";
 import type { Origin } from "../../git/types.ts";
-import { repositoryOpener } from "../../landing/client/call/context.ts";
+import { type Context, repositoryOpener } from "../../landing/client/call/context.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
 import { createClient } from "../../landing/client/commands/mod.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
@@ -22,7 +22,7 @@ export const taskOrNull = ({ use }: Landing, key: string): Promise<TaskStatusDoc
 export async function withLanding<T>(
   settings: ClientOptions,
   { url, ...queue }: Partial<Target>,
-  work: (landing: Landing) => Promise<T>,
+  work: (landing: Landing, context: Context) => Promise<T>,
 ): Promise<T> {
   // The caller's remote may have a password, which no record stores.
   const callers = await withContext(settings, (context) => attempt(() => sourceOf(context).url));
@@ -36,5 +36,5 @@ export async function withLanding<T>(
     work({
       use: (call) => call(createClient(options, opener)),
       withOrigin: async (use) => use(await context.origin()),
-    }), opener);
+    }, context), opener);
 }

@@ -112,6 +112,8 @@ export function checkOptions(options: RunOptions): void {
   validate(runOptions, options, "options");
 }
 
+export type List = NonNullable<RunOptions["list"]>;
+
 /** Tells a list from others that share its queue. */
-export const nameOfList = ({ source }: NonNullable<RunOptions["list"]>): string =>
+export const nameOfList = ({ source }: List): string =>
   source === undefined ? "" : realPathOrNull(source.name) ?? source.name;

@@ -5,16 +5,15 @@
 import { isAgentqError } from "../../errors.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { shellWord } from "../../platform/process/shell-word.ts";
-import type { Job } from "../rules/fold.ts";
+import { type Job } from "../rules/fold.ts";
 import type { MarkedCommit } from "../rules/history.ts";
-import { isOwn, type Stamp } from "../rules/owner.ts";
+import { ownerOf, type Stamp } from "../rules/owner.ts";
 import { type Landing, taskOrNull } from "./landing.ts";
 import { digestsOf, matches, type Wording } from "./wording.ts";
 
 export interface Claimant {
   readonly token?: string | undefined;
-  /** It is missing if this machine has no record of the job. */
-  readonly job?: Pick<Job, "task" | "hasBegun" | "replaces"> | undefined;
+  readonly job: Job;
 }
 
 export interface Stamped {
@@ -110,11 +109,27 @@ export async function stampOf(
   task: TaskStatusDocument,
   { token, job }: Claimant,
 ): Promise<Stamp> {
-  if (job?.task === task.number) return "own";
-  if (job?.replaces === task.number) return "other";
+  if (job.task === task.number) return "own";
+  if (job.replaces === task.number) return "other";
   const tokens = await valuesOf(landing, task, "Job-Stamp");
   if (tokens.length === 0) return "none";
   return tokens.some((one) => one === token) ? "own" : "other";
+}
+
+/**
+ * `ownerOf`, outside a delivery.
+ * @param item the job's item. Any task with that text is then its own.
+ */
+export async function isOwnTask(
+  landing: Landing,
+  task: TaskStatusDocument,
+  claimant: Claimant,
+  item?: Wording,
+): Promise<boolean> {
+  const stamp = claimant.token === undefined ? "none" : await stampOf(landing, task, claimant);
+  const isSame = stamp !== "own" && item !== undefined && await isTaskOfText(landing, task, item);
+  const evidence = { stamp, job: claimant.job, isRetried: false, isByHand: false } as const;
+  return ownerOf(task, { ...evidence, text: isSame ? "same" : null }) === "own";
 }
 
 /** The task with the job's id as its key, unless that is another job's. */
@@ -123,6 +138,5 @@ export async function ownTask(
   claimant: Claimant & { readonly id: string },
 ): Promise<TaskStatusDocument | null> {
   const task = await taskOrNull(landing, claimant.id);
-  if (task === null) return null;
-  return isOwn(await stampOf(landing, task, claimant), claimant.job) ? task : null;
+  return task !== null && await isOwnTask(landing, task, claimant) ? task : null;
 }

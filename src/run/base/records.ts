@@ -16,6 +16,7 @@ import { digestOf } from "./job-text.ts";
 import { type Event, eventSchema, type NewEvent } from "../rules/events.ts";
 import { fold, type Job } from "../rules/fold.ts";
 import { isDeadLetter } from "../rules/view.ts";
+import { withKindOfEnding } from "../../migrations/letters.ts";
 
 const targetSchema = z.object({ url: z.string(), namespace: z.string(), branch: z.string() });
 
@@ -93,7 +94,7 @@ function pathOf(job: JobName & Pick<JobRecord, "backend" | "directory">): string
 
 function read(directory: string, path: string): JobRecord | null {
   const stored = attempt(() => recordSchema.parse(withEvents(JSON.parse(readText(path) ?? ""))));
-  return stored ? { ...stored, directory, job: fold(stored.events) } : null;
+  return stored ? { ...stored, directory, job: fold(stored.events.map(withKindOfEnding)) } : null;
 }
 
 function write(record: Omit<JobRecord, "job">): void {
@@ -168,7 +169,7 @@ export function holdRecord(
   };
   const events = [...found.events, ...stamped(found.lease === null ? [] : [{ type: "died" }])];
   const held: HeldRecord = {
-    ...{ ...found, target, lease, events, job: fold(events) },
+    ...{ ...found, target, lease, events, job: fold(events.map(withKindOfEnding)) },
     update(change, ...more) {
       if ((reread(held) ?? { lease }).lease !== lease) {
         throw new AgentqError("stale-delivery", `another worker has taken ${held.id}`);

@@ -13,6 +13,8 @@ import type { ListItem, RunOptions } from "./options.ts";
 import { type JobName, type JobRecord, recordsIn, type Target } from "./records.ts";
 import type { Starts } from "./starts.ts";
 import type { Waiting } from "./waiting.ts";
+import { isAgentqError } from "../../errors.ts";
+import { asJobLetter, type JobLetter } from "./letters.ts";
 
 export interface Queues {
   readonly backend: QueueBackend;
@@ -73,8 +75,17 @@ export async function messagesOf({ backend, queues }: Queues): Promise<Message[]
   return lists.flat();
 }
 
-export const lettersOf = async ({ backend, queues }: Queues): Promise<DeadLetter[]> =>
-  (await Promise.all(queues.map((queue) => backend.failed.list(queue)))).flat();
+export const lettersOf = async ({ backend, queues }: Queues): Promise<JobLetter[]> =>
+  (await Promise.all(queues.map((queue) => backend.failed.list(queue)))).flat().map(asJobLetter);
+
+/** Returns dead letters to their queues, unless another machine has been quicker. */
+export async function retryLetters({ backend }: Queues, letters: DeadLetter[]): Promise<void> {
+  for (const { queue, failedId } of letters) {
+    await backend.failed.retry(queue, [failedId]).catch((error) => {
+      if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
+    });
+  }
+}
 
 export const recordsOf = (run: Queues & Pick<Run, "source">): JobRecord[] =>
   recordsIn([run.source.directory])

@@ -1,12 +1,12 @@
 /** The ways in which a delivery closes its job. */
 import { spell } from "../../advice/spell.ts";
-import { Dismissal, PermanentFailure, withSummary } from "../../queuefs/worker/reason.ts";
+import { Dismissal, PermanentFailure, withKind, withSummary } from "../../queuefs/worker/reason.ts";
 import { noteChanges } from "./changes.ts";
 import { cleanUp } from "../clone/cleanup.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { workBeyondTask } from "../clone/stray-work.ts";
 import { type Closing, endingAfter } from "../rules/ending.ts";
-import { unreadNote } from "../rules/letters.ts";
+import { asLetterKind, unreadNote } from "../rules/letters.ts";
 import { hasLanded, newestTicket, type Task } from "../rules/task.ts";
 import { isDeadLetter } from "../rules/view.ts";
 import type { Delivery } from "./delivery.ts";
@@ -59,7 +59,11 @@ export async function close(delivery: Delivery, closing: Closing): Promise<Error
   const { publicReason } = closing;
   const prefix = ending.kind === "exhausted" ? "no attempt is left\ncaused by: " : "";
   const next = ending.command === null ? "" : `\nNext, run: ${ending.command}`;
-  const isFailure = !["not-needed", "follows", "changed", "dismissed"].includes(ending.kind);
-  const error = new (isFailure ? PermanentFailure : Dismissal)(prefix + ending.reason + next);
+  const kind = asLetterKind(ending.kind);
+  const isFailure = ["failed", "blocked", "no-change"].includes(kind);
+  const error = withKind(
+    new (isFailure ? PermanentFailure : Dismissal)(prefix + ending.reason + next),
+    { kind, parent: ending.parent, commit: kind === "not-needed" ? job.tip! : undefined },
+  );
   return publicReason === undefined ? error : withSummary(error, prefix + publicReason);
 }

@@ -1,10 +1,15 @@
 /** The jobs that a job's `After:` lines name. */
-import { isAgentqError } from "../../errors.ts";
 import { systemClock } from "../../platform/clock.ts";
 import type { JobRecord } from "../base/records.ts";
 import type { Parent } from "../rules/decide.ts";
-import { parentIn } from "../rules/letters.ts";
-import { lettersOf, messagesOf, type Queues, recordsOf, type Run } from "../base/run.ts";
+import {
+  lettersOf,
+  messagesOf,
+  type Queues,
+  recordsOf,
+  retryLetters,
+  type Run,
+} from "../base/run.ts";
 import { afterLines, type Dependencies, dependenciesOf } from "../rules/after-lines.ts";
 import { type Landing, taskOrNull } from "../base/landing.ts";
 
@@ -67,7 +72,7 @@ export async function readParents(
   const closed = run.options.list?.source?.closed ?? [];
   const parents: Parent[] = [];
   for (const id of ids.map((one) => one.slice(0, MAX_ID))) {
-    const letter = letters.findLast((one) => one.id === id)?.reason ?? null;
+    const letter = letters.findLast((one) => one.id === id)?.kind ?? null;
     const isDone = run.listed.get(id)?.verdict.kind === "landed-earlier" || closed.includes(id);
     const task = isDone ? null : await taskOrNull(landing, id);
     parents.push({
@@ -84,10 +89,5 @@ export async function readParents(
 
 /** Returns to their queues the dead letters that have died only because the job `id` had. */
 export async function retryFollowers(run: Queues, id: string): Promise<void> {
-  for (const { queue, failedId, reason } of await lettersOf(run)) {
-    if (parentIn(reason) !== id) continue;
-    await run.backend.failed.retry(queue, [failedId]).catch((error) => {
-      if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
-    });
-  }
+  await retryLetters(run, (await lettersOf(run)).filter(({ parent }) => parent === id));
 }

@@ -3,19 +3,19 @@ import { isAgentqError } from "../../errors.ts";
 import { formatDate } from "../../platform/format.ts";
 import { groupBy } from "../../platform/group-by.ts";
 import { quietly } from "../../platform/quietly.ts";
-import type { DeadLetter } from "../../queuefs/contract.ts";
-import type { RunOptions } from "../base/options.ts";
+import type { List, RunOptions } from "../base/options.ts";
 import { amend, type JobRecord } from "../base/records.ts";
-import type { Ground, Listed } from "../base/run.ts";
+import { type Ground, type Listed, retryLetters } from "../base/run.ts";
 import { partsOf } from "../base/wording.ts";
 import type { PreviewDocument } from "../rules/document.ts";
 import type { Ending } from "../rules/events.ts";
-import { FROM_LIST, parentIn, unreadNote } from "../rules/letters.ts";
+import { FROM_LIST, unreadNote } from "../rules/letters.ts";
 import type { Verdict } from "../rules/list.ts";
 import { hasLanded } from "../rules/task.ts";
 import { isDeadLetter, viewOfEnding } from "../rules/view.ts";
-import { type Aside, jobsAside, setAside } from "./aside.ts";
+import { type Aside, jobsAside, setAside, spentLetters } from "./aside.ts";
 import { type Survey, surveyList } from "./survey.ts";
+import { saveDepartures } from "./departures.ts";
 
 const HAS_SECRET: Verdict = {
   do: "skip",
@@ -82,19 +82,16 @@ function settle(record: JobRecord, { task }: Listed): void {
 
 /** A job that has landed leaves no message and no dead letter. A follower that is released returns. */
 async function tidy(
-  { backend, queues: [queue] }: Ground,
+  ground: Ground,
   survey: Survey,
+  list: List,
   onProgress: RunOptions["onProgress"],
 ): Promise<void> {
-  const failedIds: string[] = [];
-  const retry = ({ failedId }: DeadLetter) =>
-    backend.failed.retry(queue!, [failedId]).catch((error) => {
-      // Another machine has been quicker.
-      if (!isAgentqError(error, "already-exists", "message-not-found")) throw error;
-    });
+  const failedIds = spentLetters(survey, list).map(({ failedId }) => failedId);
+  const { backend, queues: [queue] } = ground;
   const followersByHand = groupBy(
     [...survey.letters.values()].flat().filter((letter) => partsOf(letter).item === null),
-    ({ reason }) => parentIn(reason),
+    ({ parent }) => parent,
   );
   for (const item of survey.listed.values()) {
     const { id, verdict } = item;
@@ -104,9 +101,9 @@ async function tidy(
       if (partsOf(message).notes !== "") onProgress?.({ kind: "warn", id, text: unreadNote(id) });
     }
     if (verdict.do === "retry") {
-      await retry(letters.at(-1)!);
+      await retryLetters(ground, letters.slice(-1));
     } else if (verdict.kind === "landed-earlier") {
-      for (const follower of followersByHand.get(id) ?? []) await retry(follower);
+      await retryLetters(ground, followersByHand.get(id) ?? []);
       const outdated = letters.filter((letter) => partsOf(letter).item !== null);
       failedIds.push(...outdated.map(({ failedId }) => failedId));
       for (const record of survey.records.get(id) ?? []) quietly(() => settle(record, item));
@@ -135,8 +132,9 @@ export async function enqueueList(
   await ground.backend.create(ground.queues[0]!);
   const survey = await surveyList(ground, list, signal);
   const { listed, messages } = survey;
-  const aside = jobsAside(survey, list);
-  await tidy(ground, survey, onProgress);
+  saveDepartures(ground, list, survey.departures);
+  const aside = await jobsAside(ground, survey, list);
+  await tidy(ground, survey, list, onProgress);
   await setAside(ground, survey, aside);
   const items = [...listed.values()];
   // These come first, because they start no agent, and so must not wait behind a cap.

@@ -10,7 +10,6 @@ export interface Arrival {
   readonly id: string;
   readonly job: Job;
   readonly clone: CloneAccess;
-  /** A list has added the job, and this run's list lacks it. Its owner may have ticked, closed or reworded it. */
   readonly isOffList: boolean;
   /** What this run has decided about its item. It no longer holds once a person has retried the job. */
   readonly verdict: Verdict | null;

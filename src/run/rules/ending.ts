@@ -2,9 +2,9 @@
 import type { Exit } from "./decide.ts";
 import type { Ending } from "./events.ts";
 import type { Job } from "./fold.ts";
-import { CANCELLED } from "./letters.ts";
+import { CANCELLED, isOfList } from "./letters.ts";
 import { hasLanded, type Task } from "./task.ts";
-import { endingOfTask, isOfList } from "./view.ts";
+import { endingOfTask } from "./view.ts";
 
 export type Closing = Extract<Exit, { do: "acknowledge" | "give-up" }> | { do: "cancel" };
 
@@ -33,7 +33,7 @@ function lackingOf(closing: Closing, { job, leftOut }: Remains): readonly string
 export function endingAfter(closing: Closing, remains: Remains): Ending {
   const { task, command, since } = remains;
   // What has landed is not what the list asks for.
-  if (closing.do === "give-up" && isOfList(closing.ending)) return closing.ending;
+  if (closing.do === "give-up" && isOfList(closing.ending.kind)) return closing.ending;
   if (closing.do !== "acknowledge" && (task === null || !hasLanded(task))) {
     if (closing.do === "give-up") return closing.ending;
     return { kind: "removed", reason: CANCELLED, command: null };

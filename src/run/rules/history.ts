@@ -1,5 +1,6 @@
 /** Which jobs are on a branch, by the trailers and the recorded reverts of its commits. */
 import * as z from "zod/mini";
+import { isIssue } from "./list-source.ts";
 
 const text = z.string();
 
@@ -78,14 +79,39 @@ function landingOf(
   };
 }
 
-/** For each id, its newest landing that stands, or else its newest one. */
-export function landingsIn({ commits }: History): Map<string, JobLanding> {
+/** All landings, oldest first. */
+export function landingsIn({ commits }: History): JobLanding[] {
   const isUndone = undoneIn(commits);
   const byStamp = new Map<string, MarkedCommit[]>();
   for (const commit of commits.toSorted((a, b) => a.time - b.time)) {
     for (const { stamp } of commit.jobs) byStamp.set(stamp, [...byStamp.get(stamp) ?? [], commit]);
   }
-  const ranked = [...byStamp].map(([stamp, own]) => landingOf(stamp, own, isUndone))
-    .sort((a, b) => Number(b.isUndone) - Number(a.isUndone) || a.time - b.time);
+  return [...byStamp].map(([stamp, own]) => landingOf(stamp, own, isUndone))
+    .sort((a, b) => a.time - b.time);
+}
+
+/** For each id, its newest landing that stands, or else its newest one. */
+export function landingsById(landings: readonly JobLanding[]): Map<string, JobLanding> {
+  const ranked = landings.toSorted((a, b) => Number(b.isUndone) - Number(a.isUndone));
   return new Map(ranked.map((landing) => [landing.id, landing]));
+}
+
+/** The reverts that stand. */
+export function revertsIn({ commits }: History): MarkedCommit[] {
+  const isUndone = undoneIn(commits);
+  return commits.filter((commit) => commit.undoes.length > 0 && !isUndone(commit));
+}
+
+/**
+ * A new heading gives an item a new id, which must not bring its reverted work back. So this finds, for the digest of
+ * each title, a reverted job that is the newest with that title. An issue keeps its id.
+ * @param ids those that the list still has
+ */
+export function revertedByTitle(
+  landings: readonly JobLanding[],
+  ids: ReadonlySet<string>,
+): Map<string | undefined, JobLanding> {
+  const others = landings.filter(({ id }) => !ids.has(id) && !isIssue(id));
+  const newest = new Map(others.map((landing) => [landing.digests[0], landing]));
+  return new Map([...newest].filter(([, { isUndone }]) => isUndone));
 }

@@ -10,3 +10,6 @@ export interface ListSource {
 }
 
 export const MAX_JOBS = 10_000;
+
+/** Whether a tracker has named the item, so that its id does not depend on its words. */
+export const isIssue = (id: string): boolean => id.startsWith("issue-");

@@ -1,6 +1,6 @@
 /** Decides what becomes of each item of a list. No item has a say about another. */
 import type { Ending } from "./events.ts";
-import { CANCELLED, CHANGED, UNDONE } from "./letters.ts";
+import { CANCELLED, CHANGED, RETURNED, UNDONE } from "./letters.ts";
 import { hasLanded, isOpen, isQueued, isSetAside, type Task, whyGivenUp } from "./task.ts";
 
 /** `isSame` says whether something was made for the item as it is written now. */
@@ -21,13 +21,15 @@ export interface ItemFacts {
     readonly kind: Ending["kind"];
     readonly reason: string;
     readonly isSame: boolean;
-    /** It follows a job that is done now, or has left the list. */
+    /** It follows a job that is done now or has left the list, or it was not needed because of work that is gone. */
     readonly isReleased: boolean;
   } | null;
   /** Its `onBranch` comes from the branch's history. */
   readonly task: Task & { readonly isSame: boolean } | null;
   /** What the branch's history has under its id. */
   readonly landing: { readonly isUndone: boolean; readonly isSame: boolean } | null;
+  /** It has left its list since that landing. */
+  readonly hasReturned: boolean;
   /** This machine has what `queue failed retry` needs to send a reverted job back. */
   readonly canBeSentBack: boolean;
 }
@@ -56,9 +58,14 @@ export interface Verdict {
 }
 
 const CHANGE: Verdict = { do: "hold", kind: "changed", reason: CHANGED };
+const REVERT: Verdict = { do: "hold", kind: "reverted", reason: UNDONE };
+const RETURN: Verdict = { do: "hold", kind: "returned", reason: RETURNED };
+
+type Work = Pick<ItemFacts, "task" | "landing" | "hasReturned">;
 
 /** Its task or its commits decide. Null if it has neither. */
-function byItsWork({ task, landing, message, canBeSentBack }: ItemFacts): Verdict | null {
+function byItsWork(facts: ItemFacts): Verdict | null {
+  const { task, landing, message, canBeSentBack } = facts;
   const why = task && whyGivenUp(task);
   if (task !== null && (isOpen(task) || isSetAside(task))) {
     if (!task.isSame) return CHANGE;
@@ -71,20 +78,20 @@ function byItsWork({ task, landing, message, canBeSentBack }: ItemFacts): Verdic
     return { do: "skip", kind: "removed", reason: `its task is ${task.state}` };
   }
   if (task === null && landing === null) return null;
-  if (isOnBranch({ task, landing })) return CHANGE;
+  if (isOnBranch(facts)) return (landing ?? task)!.isSame ? RETURN : CHANGE;
   return canBeSentBack && message === null
     ? { do: "skip", kind: "removed", reason: UNDONE }
-    : { do: "hold", kind: "dismissed", reason: UNDONE };
+    : REVERT;
 }
 
 /** A squash by the host may have lost the trailers, and then only the task knows. */
-function isOnBranch({ task, landing }: Pick<ItemFacts, "task" | "landing">): boolean {
+function isOnBranch({ task, landing }: Work): boolean {
   if (task?.state === "reverted") return false;
   return landing === null ? task !== null && hasLanded(task) : !landing.isUndone;
 }
 
-export const isLandedAsWritten = (facts: Pick<ItemFacts, "task" | "landing">): boolean =>
-  isOnBranch(facts) && (facts.landing ?? facts.task)!.isSame;
+export const isLandedAsWritten = (facts: Work): boolean =>
+  isOnBranch(facts) && (facts.landing ?? facts.task)!.isSame && !facts.hasReturned;
 
 export function verdictOf(facts: ItemFacts): Verdict {
   const { message, letter, task } = facts;
@@ -96,12 +103,13 @@ export function verdictOf(facts: ItemFacts): Verdict {
   }
   if (message?.isRetried) return { do: "continue" };
   // Its dead letter is out of date if a person has landed the job since.
-  const wasDone = letter?.kind === "not-needed" || isOnBranch(facts) && letter?.kind !== "changed";
+  const wasDone = letter?.kind === "not-needed" ||
+    isOnBranch(facts) && letter?.kind !== "changed" && letter?.kind !== "returned";
   if (letter?.isSame === false && wasDone) return CHANGE;
   if (letter !== null && message === null) {
-    return letter.isReleased
-      ? { do: "retry" }
-      : { do: "skip", kind: letter.kind, reason: letter.reason };
+    if (!letter.isReleased) return { do: "skip", kind: letter.kind, reason: letter.reason };
+    // It was not needed because it had landed.
+    return letter.kind === "not-needed" && facts.landing?.isUndone ? REVERT : { do: "retry" };
   }
   const verdict = byItsWork(facts);
   if (verdict !== null) return verdict;
@@ -109,6 +117,33 @@ export function verdictOf(facts: ItemFacts): Verdict {
   if (message.isSame) return { do: "continue" };
   if (message.hasWork) return CHANGE;
   return { do: message.hasStarted ? "continue" : "update" };
+}
+
+/** Another run may have landed an earlier text of an item that this one has left to it. */
+export const verdictAfterRun = (
+  verdict: Verdict,
+  isGone: boolean,
+  isSame: boolean,
+): Verdict | null => verdict.do === "continue" && isGone && !isSame ? CHANGE : null;
+
+interface Provenance {
+  readonly id: string;
+  /** The item in its message or dead letter. Null if no list has added it, and undefined if both are gone. */
+  readonly item?: string | null | undefined;
+  /** The list that its record names. */
+  readonly list?: string | undefined;
+}
+
+/**
+ * Whether a list has added the job, and this run's list lacks it. Its owner may have ticked, closed or reworded it.
+ * @param listed is undefined if the run has no list
+ */
+export function isOffList(
+  listed: Pick<ReadonlySet<string>, "has"> | undefined,
+  { id, item, list }: Provenance,
+): boolean {
+  const isOfAList = item === undefined ? list !== undefined : item !== null;
+  return isOfAList && listed?.has(id) === false;
 }
 
 /** Whether a job that is set aside gives up its task. A person may have taken it over, or have to decide about it. */

@@ -6,12 +6,12 @@ import { hasLanded, isOpen, type Task, whyGivenUp } from "./task.ts";
 export type Stamp = "own" | "other" | "none";
 
 /** A task without any token is the job's only if the record shows that the key was free when the agent began. */
-export const isOwn = (stamp: Stamp, job: Pick<Job, "hasBegun"> | undefined): boolean =>
-  stamp === "own" || stamp === "none" && job?.hasBegun === true;
+const isOwn = (stamp: Stamp, job: Pick<Job, "hasBegun">): boolean =>
+  stamp === "own" || stamp === "none" && job.hasBegun;
 
 export interface Evidence {
   readonly stamp: Stamp;
-  readonly job: Pick<Job, "hasBegun" | "isReworded" | "replaces">;
+  readonly job: Pick<Job, "hasBegun" | "isReworded" | "hasReturned" | "replaces">;
   /** A person has retried the job, or has sent it back. */
   readonly isRetried: boolean;
   /** No list has added the job. */
@@ -27,7 +27,7 @@ function isOutdated(task: Task, { stamp, job, isRetried, isByHand, text }: Evide
   if (why === "cancelled" || why === "pruned") return true;
   // Its own task may merely lack the digests, so only a recorded change of the text counts.
   if (text === "other" && (job.isReworded || !isOwn(stamp, job))) return true;
-  return stamp !== "own" && task.landed !== null && !hasLanded(task);
+  return stamp !== "own" && task.landed !== null && (!hasLanded(task) || job.hasReturned);
 }
 
 /** The job is done again in place of a task that is `outdated`. Once that is recorded, the task is `replaced`. */

@@ -14,6 +14,7 @@ import { recordsOfQueues } from "../base/records.ts";
 import { addTasks, type Entry, latestOf, listJobs } from "./listing.ts";
 import { documentOf, reportsOf } from "./report.ts";
 import type { JobReport, RunDocument } from "../rules/document.ts";
+import { readHistoryIn } from "../list/history.ts";
 
 export interface RunStatusOptions extends Settings {
   /** Lists only the jobs with this id, or else those whose id begins so, or else those whose title has these words. */
@@ -43,7 +44,13 @@ export async function addTasksOfTargets(
     await withLanding(
       { ...settings, signal },
       targetOf(some[0]!),
-      (landing) => addTasks(landing, some, Math.max(since, Date.now() - 2 * KEPT_MS)),
+      async (landing, context) => {
+        await addTasks(landing, some, Math.max(since, Date.now() - 2 * KEPT_MS));
+        const landed = some.filter(({ task }) => task?.landed);
+        if (landed.length === 0) return;
+        const { withPresence } = await readHistoryIn(context, landed[0]!.task!.branch);
+        for (const entry of landed) entry.task = withPresence(entry.task!);
+      },
     ).catch(() => settings.signal?.throwIfAborted());
   }
 }

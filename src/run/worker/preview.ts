@@ -48,7 +48,7 @@ export async function previewList(
       const ground = await groundOf(context, queues, options);
       await warnOfNeighbours(context, ground, options);
       const survey = await surveyList(ground, list, context.signal);
-      const items = previewOf(survey, jobsAside(survey, list));
+      const items = previewOf(survey, await jobsAside(ground, survey, list));
       return { schema: "agentq.run-preview/1", branch: ground.target.branch, items };
     })
   );

@@ -11,5 +11,5 @@ scenario("a prompt marks the items that have landed", async () => {
   write(world.marks, "plan.md", "- [ ] One\n- [ ] Two\n");
   await world.run(0, "--from", join(world.marks, "plan.md"));
   const marks = readFileSync(join(world.marks, "prompts"), "utf8").match(/\[.*\] \w+/g);
-  assert.deepEqual(marks, ["[yours] one", "[not landed] two", "[landed] one", "[yours] two"]);
+  assert.deepEqual(marks, ["[yours] one", "[to come] two", "[landed] one", "[yours] two"]);
 });

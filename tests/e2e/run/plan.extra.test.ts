@@ -34,7 +34,7 @@ scenario("an agent sees its plan and what has landed, and that file does not lan
   const plan = "Use cents.\n\n- [ ] One\n- [ ] Two\n";
   assert.equal((await states(world, plan))[0], 0);
   const marks = readFileSync(join(world.marks, "all"), "utf8").match(/\[.*\] \w+/g);
-  assert.deepEqual(marks, ["[yours] one", "[not landed] two", "[landed] one", "[yours] two"]);
+  assert.deepEqual(marks, ["[yours] one", "[to come] two", "[landed] one", "[yours] two"]);
   assert.equal(readFileSync(join(world.marks, "plan"), "utf8"), plan);
   assert.equal(world.files().length, 4);
 });
@@ -105,7 +105,7 @@ scenario("a long list makes no long prompt, through the library too", async () =
   const list = readList(lines.join("\n"), "plan");
   await runJobs(backend, "night", agent, { repo, state, list, maxRuns: 1 });
   const prompt = readFileSync(join(world.marks, "prompt"));
-  assert.equal(String(prompt).match(/\[not landed\]/g).length, 99);
+  assert.equal(String(prompt).match(/\[to come\]/g).length, 99);
   assert.ok(prompt.length < 20_000, String(prompt.length));
 });
 

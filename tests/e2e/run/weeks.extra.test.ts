@@ -1,5 +1,5 @@
 /**
- * Plays seeded weeks. Between two nights, an owner edits the list, gives jobs up, answers them, and changes the machine,
+ * Plays seeded weeks. Between two nights, an owner edits the list, gives jobs up, reopens and answers them, and changes the machine,
  * the branch or the project. Only the origins and the exit status are used to judge.
  */
 import assert from "node:assert/strict";
@@ -22,7 +22,12 @@ case $4-$text in
   needless-*) touch .agentq-not-needed; exit ;;
   fails-*) if once $1$2; then touch broken; else rm -f broken; fi ;;
 esac
-test $round = repair || echo "$1 $3" >> $2`;
+case $round-$prompt in
+  repair-*) ;;
+  *"before it was reopened"*) echo "$1 again $$" >> $2 ;;
+  *"same title has landed"*) grep -qx "$1 $3" $2 && touch .agentq-not-needed || echo "$1 $3" >> $2 ;;
+  *) echo "$1 $3" >> $2 ;;
+esac`;
 const HABITS = ["works", "works", "works", "asks", "fails", "needless"];
 
 async function play(seed: number, story: string[]): Promise<void> {
@@ -38,7 +43,18 @@ async function play(seed: number, story: string[]): Promise<void> {
       makeAgent(world.origin, { env: { MARKS: world.marks, AGENTQ_STATE: state } })
     );
     const list = join(tempDir(), "list");
-    projects.push({ name, world, machines, list, items: [], branch: "main", jobs: [] });
+    projects.push({
+      name,
+      world,
+      machines,
+      list,
+      items: [],
+      branch: "main",
+      jobs: [],
+      week: 1,
+      usedOn: new Set(),
+      byHand: [],
+    });
   }
   let [project, machine] = [projects[0], 0];
 
@@ -52,8 +68,8 @@ async function play(seed: number, story: string[]): Promise<void> {
   function textOf(items): string {
     const spec = ({ name, version, habit }) => `Spec: ${project.name} ${name} ${version} ${habit}`;
     if (seed % 2 === 0) {
-      return items.map((one) => `- [${one.isTicked ? "x" : " "}] Do ${one.name}\n  ${spec(one)}\n`)
-        .join("");
+      const boxOf = (one) => `- [${one.isTicked ? "x" : " "}] Do ${one.name}\n  ${spec(one)}\n`;
+      return `# Week ${project.week}\n${items.map(boxOf).join("")}`;
     }
     const issueOf = (one) => ({ id: one.name, title: `Do ${one.name}`, body: spec(one) });
     return JSON.stringify(items.filter(({ isTicked }) => !isTicked).map(issueOf));
@@ -66,9 +82,17 @@ async function play(seed: number, story: string[]): Promise<void> {
   const jobOf = (item) => project.jobs.find(({ id }) => id === item.id);
   const some = (test) => pick(project.items.filter(test));
 
+  const idOf = (item) => readList(textOf([{ ...item, isTicked: false }]), "list")[0].id;
+
+  function forget(why: string) {
+    for (const { out } of project.items) {
+      for (const [where, reason] of out) if (reason === why) out.delete(where);
+    }
+  }
+
   function add() {
     const item = { name: `item${project.items.length}`, version: 0, habit: pick(HABITS) };
-    project.items.push({ ...item, id: readList(textOf([item]), "list")[0].id, out: new Map() });
+    project.items.push({ ...item, id: idOf(item), out: new Map() });
   }
 
   /** Runs git in a new clone of the branch, and pushes. */
@@ -90,6 +114,37 @@ async function play(seed: number, story: string[]): Promise<void> {
       const next = project.branch === "main" ? `review-${story.length}` : "main";
       byGit(() => next);
       Object.assign(project, { branch: next, jobs: [] });
+    },
+    /** A new heading makes new jobs, but a reverted one stays out. */
+    rename() {
+      project.week++;
+      for (const item of project.items) item.id = idOf(item);
+      if (seed % 2 === 0) { for (const why of ["cancelled", "reopened"]) forget(why); }
+      project.jobs = [];
+    },
+    discard() {
+      if (project.branch === "main") return days.branch();
+      git(project.world.origin.dir, "branch", "-D", project.branch);
+      Object.assign(project, { branch: "main", jobs: [] });
+      for (const why of ["reverted", "reopened"]) forget(why);
+    },
+    async reopen(item = some((one) => jobOf(one)?.outcome === "landed" && !one.isTicked)) {
+      if (!item) return;
+      item.isTicked = true;
+      await runList();
+      item.isTicked = false;
+      item.out.set(machine, "reopened");
+    },
+    /** Outside a clone, a queue's name must be that of one project. */
+    async outside() {
+      if (!project.usedOn.has(machine)) return;
+      const name = `extra${story.length}`;
+      const isAmbiguous = projects.every(({ usedOn }) => usedOn.has(machine));
+      const text = `Spec: ${project.name} ${name} 0 works`;
+      const line = `cd ${tempDir()} && agentq queue enqueue week "${text}" --id ${name}`;
+      const { status } = await command(line, 1, 2);
+      assert.equal(status !== 0, isAmbiguous, line);
+      if (!isAmbiguous) project.byHand.push({ name, machine });
     },
     async cancel(item = some((one) => ["waiting", "failed"].includes(jobOf(one)?.state))) {
       if (!item) return;
@@ -116,35 +171,47 @@ async function play(seed: number, story: string[]): Promise<void> {
       for (const job of project.jobs.filter(({ command }) => command !== null && random() < 0.7)) {
         await command(job.command);
         const item = project.items.find(({ id }) => id === job.id);
-        if (job.command.includes(" retry ")) item.out.clear();
+        if (job.command.includes(" retry ")) item?.out.clear();
       }
       project.jobs = [];
     },
   };
 
-  for (let evening = 0; evening < 7; evening++) {
-    while (project.items.length < 3) add();
+  async function runList() {
+    project.usedOn.add(machine);
     write(join(project.list, ".."), "list", textOf(project.items));
     story.push(textOf(project.items));
     const before = project.items.map((item) => linesOf(project, item));
     const flags = `--branch ${project.branch} --repairs 0 --max-runs ${pick([1, 9, 9])} --json`;
     const line = `agentq run week --from ${project.list} ${flags} -- ${project.world.program}`;
     const { status, stdout } = await command(line, 1);
-    project.jobs = JSON.parse(stdout).jobs.filter(({ isSetAside }) => !isSetAside);
+    const { jobs } = JSON.parse(stdout);
+    project.jobs = jobs.filter(({ id, isSetAside }) => !isSetAside && !id.startsWith("extra"));
+    project.byHand = project.byHand.filter((one) => {
+      if (linesOf(project, one).length > 0) return false;
+      assert.ok(one.machine !== machine || status === 1, `exit 0 without ${one.name}`);
+      return true;
+    });
     story.push(project.jobs.map(({ id, state, reason }) => `${id} ${state} ${reason}`).join("\n"));
     for (const [index, item] of project.items.entries()) {
       const lines = linesOf(project, item);
       assert.deepEqual(lines, [...new Set(lines)], `${item.name} has landed twice`);
       assert.ok(lines.every((one) => one.startsWith(project.name)), "it is another project's");
       if (item.isTicked || item.out.has(machine)) assert.deepEqual(lines, before[index], item.name);
-      const isDone = item.habit === "needless" || lines.includes(`${project.name} ${item.version}`);
+      const isDone = item.habit === "needless" ||
+        lines.includes(`${project.name} ${item.version}`) && item.out.get(machine) !== "reopened";
       assert.ok(status === 1 || item.isTicked || isDone, `exit 0 without ${item.name}`);
     }
     const ids = project.items.filter(({ isTicked }) => !isTicked).map(({ id }) => id);
     assert.deepEqual(project.jobs.map(({ id }) => id).sort(), ids.sort());
+  }
+
+  for (let evening = 0; evening < 7; evening++) {
+    while (project.items.length < 3) add();
+    await runList();
     for (
       const name of [
-        pick(["cancel", "revert", "obey", "obey"]),
+        pick(["cancel", "revert", "reopen", "obey", "obey"]),
         ...[1, 2].map(() => pick(Object.keys(days))),
       ]
     ) {
