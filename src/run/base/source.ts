@@ -26,7 +26,7 @@ import {
   repositoryOpener,
 } from "../../landing/client/call/context.ts";
 import type { ClientOptions } from "../../landing/client/call/options.ts";
-import { type Client, createClient } from "../../landing/client/commands/mod.ts";
+import { createClient, type InternalClient } from "../../landing/client/commands/mod.ts";
 import { currentDirectory } from "../../platform/fs/directory.ts";
 import { hash } from "../../platform/hash.ts";
 import { locate } from "./stores.ts";
@@ -129,7 +129,7 @@ export function openerOf(place: Place): RepositoryOpener {
 }
 
 /** Makes one call of a client. */
-export type UseClient = <T>(call: (client: Client) => Promise<T>) => Promise<T>;
+export type UseClient = <T>(call: (client: InternalClient) => Promise<T>) => Promise<T>;
 
 /** The repository is opened for each call, because an agent may have changed it since the last. */
 export const clientIn = (place: Place, options: ClientOptions): UseClient => async (call) => {

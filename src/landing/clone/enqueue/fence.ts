@@ -92,7 +92,13 @@ async function objectionToKey(
 ): Promise<AgentqError | null> {
   if (key === undefined) return null;
   const isRival = (other: Terms): boolean => other.key === key && other.task !== task;
-  const ticket = await findTicket({ queue, snapshot }, keyFreeBelow, { key }, isRival, signal);
+  const ticket = await findTicket(
+    { queue, snapshot },
+    keyFreeBelow,
+    { keys: [key] },
+    isRival,
+    signal,
+  );
   if (ticket === undefined) return null;
   return new AgentqError(
     "task-taken",

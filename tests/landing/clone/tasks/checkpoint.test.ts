@@ -43,7 +43,7 @@ async function assertSameAnswers({ view, tickets, pick }) {
       (ledger) => documentOfTask(ledger, ledger.taskOf(ticket), READER),
     );
     await compare(
-      { key },
+      { keys: [key] },
       (ledger) =>
         ledger.tasks.filter((task) => hasKey(task, key)).map((task) =>
           documentOfTask(ledger, task, READER)

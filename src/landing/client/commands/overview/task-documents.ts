@@ -53,7 +53,7 @@ export async function taskOfKey(
   view: QueueView,
   key: string,
 ): Promise<TaskStatusDocument> {
-  const ledger = await ledgerFrom(context, view, { key });
+  const ledger = await ledgerFrom(context, view, { keys: [key] });
   const task = ledger.tasks.findLast((one) => hasKey(one, key)) ??
     ledger.tasks.findLast((one) => keyOfTask(one) === key);
   if (task) return (await documentsOf(context, view, ledger, [task]))[0]!;

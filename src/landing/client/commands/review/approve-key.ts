@@ -16,7 +16,7 @@ export async function run(
   assertValidKey(key);
   const { call, session, task } = await findKey(context, key);
   if (task.state !== "landed") return task;
-  const { tasks } = await ledgerFrom(call, session, { key });
+  const { tasks } = await ledgerFrom(call, session, { keys: [key] });
   const revert = tasks.findLast((one) =>
     one.needs === "approval" && revertedTicket(one) === task.ticket
   );

@@ -43,6 +43,14 @@ export const tasksDeciding = (ledger: Ledger, task: SharedTask): SharedTask[] =>
   ...revertsOf(ledger, task).flatMap((revert) => tasksDeciding(ledger, revert)),
 ];
 
+/** Of the tasks with each key, the one whose fate depends on the highest ticket. A listing shows it first. */
+export function newestOfKeys(ledger: Ledger, keys: readonly string[]): SharedTask[] {
+  const ticketOf = (task: SharedTask): number => carrierOf(ledger, task).last.ticket;
+  const oldestFirst = ledger.tasks.toSorted((a, b) => ticketOf(a) - ticketOf(b));
+  const byKey = new Map(oldestFirst.map((task) => [keyOfTask(task), task]));
+  return [...new Set(keys)].flatMap((key) => byKey.get(key) ?? []);
+}
+
 const reasonOf = ({ withdrawn, reason }: Attempt): string | null => withdrawn ? WITHDRAWAL : reason;
 
 export function documentOfTask(

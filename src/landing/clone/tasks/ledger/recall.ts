@@ -38,7 +38,7 @@ export const NEARBY: number = 3 * CHECKPOINT_EVERY;
 /** The tasks that a ledger must have, beside all unfinished ones. It may have others too. */
 export interface Selection {
   readonly tickets?: readonly number[] | undefined;
-  readonly key?: string | undefined;
+  readonly keys?: readonly string[] | undefined;
   /** Those whose fate depends on this ticket or a later one. */
   readonly from?: number | undefined;
 }
@@ -109,7 +109,7 @@ async function recall(
   checkpoint: Checkpoint,
   options: LedgerOptions & Selection,
 ): Promise<Recalled> {
-  const { signal, key, from = Infinity, tickets: named = [] } = options;
+  const { signal, keys = [], from = Infinity, tickets: named = [] } = options;
   const [through] = checkpoint.through;
   const [range, carried] = await Promise.all([
     readRange(view, Math.min(from, through), options),
@@ -138,7 +138,7 @@ async function recall(
     });
   }
   const lookUp = openIndex(view.queue, checkpoint, signal);
-  const asked = [...named, ...await lookUp(key === undefined ? [] : [LABELS.key(key)])];
+  const asked = [...named, ...await lookUp(keys.map(LABELS.key))];
   for (;;) {
     const records = {
       ...range.records,
@@ -156,13 +156,28 @@ async function recall(
       await lookUp(ledger.tasks.flatMap(labelsOf)),
     ).filter((ticket) => ticket <= through && !tickets.has(ticket));
     if (missing.length === 0) return { ...ledger, checkpoint };
-    (await Promise.all(missing.map((ticket) => readOld(view, ticket, signal)))).forEach(add);
+    (await readOld(view, missing, signal)).forEach(add);
   }
 }
 
 type Pair = readonly [TicketRow, ResultRow];
 
+/** Neighbours share their way through the skip lists, so they are read together. */
 async function readOld(
+  view: QueueView,
+  numbers: readonly number[],
+  signal?: AbortSignal,
+): Promise<Pair[]> {
+  const sorted = numbers.toSorted((a, b) => b - a);
+  const pairs: Pair[] = [];
+  for (let at = 0; at < sorted.length; at += PAGE) {
+    const page = sorted.slice(at, at + PAGE);
+    pairs.push(...await Promise.all(page.map((number) => readPair(view, number, signal))));
+  }
+  return pairs;
+}
+
+async function readPair(
   { queue, snapshot }: QueueView,
   number: number,
   signal?: AbortSignal,
