@@ -7,13 +7,16 @@ export type Title = Required<Pick<Item, "title" | "plainTitle" | "written">>;
 /** Without its marks, text that is struck out would mean the opposite. */
 const inline = new MarkdownIt({ html: true }).disable("strikethrough");
 
-/** @param env the link definitions of the whole file */
+/** @param env the link definitions of the whole file. Marks are slow to read, so a draft or a huge line keeps them. */
 export function titleOf(markdown: string, env: Record<string, unknown>): Title {
+  const written = oneLine(markdown);
+  const keepsMarks = env.isDraft || markdown.length > 1024 * 1024;
+  if (keepsMarks) return { title: written, plainTitle: written, written };
   const tokens = inline.parseInline(markdown, env)[0]?.children ?? [];
   return {
     title: oneLine(withMarks(tokens)),
     plainTitle: oneLine(tokens.map(wordsOf).join("")),
-    written: oneLine(markdown),
+    written,
   };
 }
 
