@@ -39,3 +39,8 @@ for (const name of Object.keys(PROGRAMS)) {
     () => play("night-story.ts", name),
   );
 }
+
+scenario(
+  "Codex keeps its owner's permission profile, and stops the run at a spending limit",
+  () => play("profile-story.ts", "Codex"),
+);

@@ -35,7 +35,7 @@ async function replay(program: string, name: string, edit = (text: string) => te
     `[ $1 = sandbox ] || exec echo 9.8.7; echo '${probe.stderr}'; exit ${probe.status}`;
   fs.writeFileSync(join(home, program), `#!/bin/sh\n${script}\n`, { mode: 0o755 });
   const [, thread] = /"thread_id":"(.*?)"/.exec(stdout) ?? [];
-  if (thread) write(home, `sessions/2027/01/08/rollout-time-${thread}.jsonl`, sessionFile);
+  if (thread) write(home, `sessions/2027/01/08/rollout-time-${thread}.jsonl`, edit(sessionFile));
   const env = { CODEX_HOME: home, PATH: `${home}:/usr/bin:/bin` };
   const { session, log } = begin(program, home, { env });
   const bytes = Buffer.from(edit(stdout).replaceAll("/job/clone", home));
@@ -175,6 +175,68 @@ test("a start has a readable log, a summary, a cost and its denied tools", async
     ),
     log: `I will add the file.\nwrite_file: new.txt\n${calls.join("\n")}\n${SUMMARY}\n`,
   });
+});
+
+test("codex's spending limits and unknown model stop the run", async () => {
+  for (
+    const [name, problem] of [
+      ...["api_key", "project", "organization", "gateway"]
+        .map((scope) => [`${scope}_spend_limit_exceeded`, "the agent has no credit"]),
+      ["model_not_found", "the agent cannot find its model"],
+    ]
+  ) {
+    const rename = (text) => text.replace("usage_limit_exceeded", name);
+    const { outcome } = await replay("codex", "no-credit", rename);
+    assert.deepEqual([outcome.kind, outcome.problem], ["login", problem]);
+  }
+});
+
+test("codex stops the run if its profile lets it edit nothing", async () => {
+  const readOnly = (text) =>
+    text.replace('"status":"failed"', '"status":"completed"').replace(
+      '"sandbox_policy":{"type":"workspace-write"',
+      '"active_permission_profile":{"id":"mine"},"sandbox_policy":{"type":"read-only"',
+    );
+  const { outcome } = await replay("codex", "no-sandbox", readOnly);
+  assert.deepEqual([outcome.kind, outcome.reason], ["login", "the profile mine is read-only"]);
+});
+
+test("only the owner's own permission profile replaces the sandbox of codex", () => {
+  const [SANDBOX, MINE] = ['sandbox_mode="workspace-write"', 'default_permissions="mine"'];
+  function settings(own: string, project = "", words = []): string[] {
+    const [home, clone] = [tempDir(), tempDir()];
+    write(home, "config.toml", own);
+    write(home, "night.config.toml", 'default_permissions = "night"');
+    write(clone, ".codex/config.toml", project);
+    const { argv } = begin("codex", clone, { env: { CODEX_HOME: home } }, words).session;
+    return argv.slice(0, argv.length - words.length)
+      .filter((word) => /^(sandbox_mode|default_permissions)=/.test(word));
+  }
+  const WIDE = "permissions.mine.network.enabled = true";
+  for (
+    const [expected, own, project, words] of [
+      [SANDBOX, ""],
+      [SANDBOX, 'default_permissions = ":danger-full-access"'],
+      [SANDBOX, "", `${MINE}\n${WIDE}`],
+      [MINE, MINE],
+      [MINE, `\ufeffsize = 9223372036854775807\n${MINE}`],
+      [MINE, MINE, 'sandbox_mode = "danger-full-access"'],
+      [MINE, MINE, 'default_permissions = ":danger-full-access"'],
+      [MINE, MINE, "", ["--model", "a-small-one", "-p", "other"]],
+      ['default_permissions="night"', MINE, "", ["--profile=night"]],
+      ['default_permissions="night"', "", "", ["-p", "night"]],
+      [SANDBOX, MINE, "", ["-c", "sandbox_mode=read-only"]],
+      [SANDBOX, MINE, WIDE, ["--sandbox", "read-only"]],
+      [SANDBOX, MINE, WIDE, ["-c", MINE]],
+      [SANDBOX, MINE, "", ["--ignore-user-config"]],
+    ]
+  ) assert.deepEqual(settings(own, project, words), [expected], `${own} ${project} ${words}`);
+  for (const project of [WIDE, "[permissions"]) {
+    assert.throws(() => settings(MINE, project), {
+      code: "command-not-started",
+      hint: /add `-c 'default_permissions="mine"'` after `--`/,
+    });
+  }
 });
 
 test("output in another form is a failure that names the version", async () => {
