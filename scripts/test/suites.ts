@@ -57,6 +57,10 @@ export const SUITES: Readonly<Record<string, Suite>> = {
   "landing/lander/train/simulation.extra.": "fixed",
   "released/stored-data.": "fixed",
 
+  // With the stored data, these pin what a script can rely on.
+  "released/meanings.": "fixed",
+  "released/surface.": "fixed",
+
   // These install gigabytes of compilers.
   "ecosystems/": "manual",
   // These need a repository on a host.

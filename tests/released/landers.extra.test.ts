@@ -32,7 +32,6 @@ scenario("the last release and this version finish each other's tasks", async ()
   const old = released();
   await runJson(a, ["init", "--verify-cmd", "! grep -qs bad change-*"], 0, old);
   await runJson(a, ["submit", "-m", "Set up agentq"]);
-  assert.equal(JSON.parse(git(origin.dir, "show", "main:agentq.json")).requires, "0.18");
 
   for (const [task, author, other] of [["old", old, {}], ["new", {}, old]]) {
     await runJson(a, ["start"], 0, author);

@@ -201,19 +201,13 @@ projectStory(
     const streamed = /^(waiting for .*\n)?job-1 landed\n(waiting for .*\n)?$/;
     await ben.keepRunning(next(), (printed) => printed(streamed));
 
-    for (const program of ["notify-send", "curl"]) ben.install(program, 'echo "$@"');
-    const notices = [
-      /^agentq 1\t\w+\trefused: verify command failed/m,
-      /"text":"Task 2 needs repair: verify command failed"/,
-    ];
-    for (const [index, notice] of notices.entries()) {
-      const requests = server.log.length;
-      await ben.keepRunning(next(), async (printed) => {
-        await until("the follower to poll", () => server.log.length > requests + 8);
-        await ada(`agentq start; echo bad > ${index}.txt; agentq submit -m ${index} ${checked}`, 1);
-        await printed(notice);
-      });
-    }
+    ben.install("curl", 'echo "$@"');
+    const requests = server.log.length;
+    await ben.keepRunning(next(), async (printed) => {
+      await until("the follower to poll", () => server.log.length > requests + 8);
+      await ada(`agentq start; echo bad > bad.txt; agentq submit -m Bad ${checked}`, 1);
+      await printed(/"text":"Task 1 needs repair: verify command failed"/);
+    });
   },
 );
 

@@ -1,7 +1,6 @@
 /** Calls `agentq hook --wait` as an agent program does. ../recipes/programs.extra.test.ts has the real programs. */
 import assert from "node:assert/strict";
 import fs from "node:fs";
-import { resolve } from "node:path";
 import { scenario } from "../harness/scenario.ts";
 import { untilWaitersEnd } from "../harness/waiters.ts";
 import { makeProject, stop } from "../recipes/project.ts";
@@ -107,14 +106,4 @@ scenario("the hook does not move from a removed worktree to the one around it", 
   await ada("touch unfinished");
   assert.equal((await stop(ada)).decision, "block");
   assert.deepEqual(await stop(ada, { cwd: `${ada.dir}/.claude/worktrees/removed` }), {});
-});
-
-scenario("a user's copy of the script from 0.16 still works", async () => {
-  const { ada } = makeProject();
-  const program = resolve(import.meta.dirname, "../../released/programs/stop-hook.sh");
-  await ada("touch broken; agentq submit -m Build --no-wait");
-  const { reason } = await stop(ada, { program });
-  assert.match(reason, /The build is broken/);
-  await ada(`${/^Next, run (.*)/m.exec(reason)[1]}; mv broken mended; agentq submit --no-wait`);
-  assert.deepEqual(await stop(ada, { program }), {});
 });

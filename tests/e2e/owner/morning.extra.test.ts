@@ -1,11 +1,9 @@
-/** The report in a real browser, `log --since`, and the notification of the manual. */
+/** The report in a real browser, and `log --since`. */
 import assert from "node:assert/strict";
-import { existsSync, readFileSync } from "node:fs";
-import { join } from "node:path";
 import { pathToFileURL } from "node:url";
 import { makeAgent, run } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
-import { scenario, until } from "../harness/scenario.ts";
+import { scenario } from "../harness/scenario.ts";
 import { launchChromium } from "../reports/browser.ts";
 import { writeHistory } from "../reports/history.ts";
 import { withReview } from "./helpers.ts";
@@ -92,35 +90,4 @@ scenario(
       );
     }
   },
-);
-
-scenario(
-  "the guide's notification fires for a ticket that needs a person, and not for a landing",
-  () =>
-    withReview(async ({ ada, ben, server }) => {
-      const guide = readFileSync(
-        join(import.meta.dirname, "../../../docs/guides/where-agents-run.md"),
-        "utf8",
-      );
-      const [line] = /^agentq log --follow.*/m.exec(guide);
-      await ben(`printf '#!/bin/sh\\necho "$2" >> shown' > ~/notify-send; chmod +x ~/notify-send`);
-      const requests = server.log.length;
-      const follower = ben.start(
-        `agentq() { sh -c 'echo $$ > pid; exec agentq "$@"' sh "$@"; }\n${line}`,
-      );
-      const shown = () =>
-        existsSync(join(ben.dir, "shown")) ? readFileSync(join(ben.dir, "shown"), "utf8") : "";
-      try {
-        await until("the follower to poll", () => server.log.length > requests + 4);
-        await ada(
-          "save Fine fine; agentq submit; save '$(touch ran) table' db/new; agentq submit",
-          1,
-        );
-        await until("the notification", () => shown() !== "");
-        assert.match(shown(), /^1\t\w{12}\trefused: needs approval\tada\t\$\(touch ran\) table\n$/);
-      } finally {
-        await ben("kill $(cat pid)");
-        await follower.done;
-      }
-    }),
 );

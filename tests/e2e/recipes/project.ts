@@ -90,7 +90,6 @@ export async function stop(
     cwd = user.dir,
     seconds = 60,
     tasks,
-    program = `agentq hook --wait ${seconds}`,
   } = {},
 ) {
   const event = JSON.stringify({
@@ -99,6 +98,6 @@ export async function stop(
     cwd,
     background_tasks: tasks,
   });
-  const output = await user(`cd /; echo '${event}' | ${program}`);
+  const output = await user(`cd /; echo '${event}' | agentq hook --wait ${seconds}`);
   return output ? JSON.parse(output) : {};
 }

@@ -5,10 +5,10 @@ import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "n
 import { tmpdir } from "node:os";
 import { join } from "node:path";
 import { test } from "node:test";
-import * as agentq from "../../mod.ts";
-import * as store from "../../src/store/mod.ts";
+import * as agentq from "../../../mod.ts";
+import * as store from "../../../src/store/mod.ts";
 
-const root = join(import.meta.dirname, "../..");
+const root = join(import.meta.dirname, "../../..");
 const sources = readdirSync(join(root, "src"), { recursive: true })
   .filter((file) => file.endsWith(".ts")).map((file) => join("src", file)).concat("mod.ts")
   .map((file) => ({ file, text: readFileSync(join(root, file), "utf8") }));
