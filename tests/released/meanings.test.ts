@@ -96,7 +96,7 @@ scenario("a refused task is repaired, and another is cancelled", async () => {
 });
 
 scenario("a conflict, an approval, a secret and an outage each stop a change", async () => {
-  const { agent, agentq, edit, origin } = project({ review: ["*.sql"] });
+  const { agent, agentq, origin } = project({ review: ["*.sql"] });
   const ben = userOf(origin);
   ben.edit("a.txt", "Ben\n");
   await ben.agentq("submit -m Ben", 0);

@@ -10,10 +10,9 @@ import { binary } from "../harness/agent.ts";
 import { logLines } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
 
-const PAGE = readFileSync(join(import.meta.dirname, "../../../docs/reference/queues.md"), "utf8");
-
-function blocksOf(heading: string): string[] {
-  const section = PAGE.split("\n## ").find((text) => text.startsWith(`${heading}\n`))!;
+function blocksOf(heading: string, path = "docs/reference/queues.md"): string[] {
+  const page = readFileSync(join(import.meta.dirname, "../../..", path), "utf8");
+  const section = page.split(/^##? (?=[A-Z])/m).find((text) => text.startsWith(`${heading}\n`))!;
   return [...section.matchAll(/^```sh\n([^]*?)\n```$/gm)].map(([, block]) => block!);
 }
 
@@ -60,7 +59,10 @@ done
 touch overlap`;
 
 scenario("three seats limit three machines to three jobs, and outlast a machine", async () => {
-  const [enqueueSeats, work] = blocksOf("Limit the jobs of all machines");
+  const [enqueueSeats, work] = blocksOf(
+    "Limit the jobs of all machines",
+    "examples/seats/README.md",
+  );
   const { dir, machines } = createMachines();
   const [first, second] = machines;
   const lines = (name: string): string[] => logLines(join(dir, name));

@@ -10,13 +10,13 @@ import { agentOf, seed } from "../../hosts/hosted-repository.ts";
 import { makeAgent, runJson, start } from "../harness/agent.ts";
 import { makeOrigin } from "../harness/origin.ts";
 import { scenario, until } from "../harness/scenario.ts";
-import { replay, stepsAround, stepsOf } from "./transcript.ts";
+import { matches, replay, stepsAround, stepsOf } from "./transcript.ts";
 
-function wholeSteps(page, endHeading?: string) {
-  const text = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), "utf8");
-  const steps = endHeading ? stepsAround(text, endHeading).above : stepsOf(text);
-  assert.ok(steps.length > 0, `${page} has no console block`);
-  assert.ok(!steps.some(({ expected }) => expected.includes("...")), `${page} omits output`);
+const readPage = (page) => readFileSync(new URL(`../../../docs/${page}`, import.meta.url), "utf8");
+
+function whole(steps) {
+  assert.ok(steps.length > 0, "the page has no console block");
+  assert.ok(!steps.some(({ expected }) => expected.includes("...")), "the page omits output");
   return steps;
 }
 
@@ -46,7 +46,16 @@ async function projectWith(check) {
   return { origin, ada, standIns: [[origin.dir, "/srv/app.git"]] };
 }
 
-scenario("the operating guide shows the status of a stalled and of a moving queue", async () => {
+const MOVING = `\
+/srv/app.git main is at 4be19c27d0a3
+lander: process 4182 on laptop (last seen 3s ago)
+checking: tasks 1, 2 on laptop (this machine) for 3s
+
+In the queue
+  1  checking  (you)  Fix the parser  20s  soon
+  2  checking  Ben    Add login       12s  soon`;
+
+scenario("status shows the operating guide's stalled queue, and then its movement", async () => {
   const hold = join(tempDir(), "hold");
   const { origin, ada, standIns } = await projectWith(
     `while [ -e ${hold} ]; do touch ${hold}.reached; sleep 0.1; done`,
@@ -56,9 +65,8 @@ scenario("the operating guide shows the status of a stalled and of a moving queu
     write(agent.dir, agent.name, "1\n");
     await runJson(agent, ["submit", "-m", subject, "--no-wait"]);
   }
-  const [stalled, moving, ...rest] = wholeSteps(
-    "guides/operating.md",
-    "Remove agentq from a project",
+  const [stalled, ...rest] = whole(
+    stepsAround(readPage("guides/operating.md"), "Remove agentq from a project").above,
   );
   assert.deepEqual(rest, []);
   await replayAs(ada, [stalled], standIns);
@@ -68,7 +76,7 @@ scenario("the operating guide shows the status of a stalled and of a moving queu
   try {
     await until("the check to start", () => existsSync(`${hold}.reached`));
     await until("the claim", async () => (await runJson(ben, ["status"])).runs.length > 0);
-    await replayAs(ada, [moving], standIns);
+    await replayAs(ada, [{ ...stalled, expected: MOVING.split("\n") }], standIns);
   } finally {
     rmSync(hold);
     await lander.done;
@@ -106,6 +114,25 @@ scenario("doctor prints only ok for a healthy project", async () => {
   ]);
 });
 
+/** The output of the first two steps, which the page shortens. */
+const HOSTED_SET_UP = [
+  `\
+created   agentq.json
+created   AGENTS.md
+created   CLAUDE.md
+created   GEMINI.md
+created   .agents/skills/agentq/SKILL.md
+Required on github: test
+Optional: agents hear of a failed task sooner after agentq hook --install PROGRAM (claude, codex, gemini, cursor)
+Review these files, then land them: agentq submit -m "Set up agentq"`,
+  `\
+committed 285e973e2e69: Set up agentq
+added: .agents/skills/agentq/SKILL.md, AGENTS.md, CLAUDE.md, GEMINI.md, agentq.json
+queued 285e973e2e69 as task 0
+ticket 0: landed 285e973e2e69 as 285e973e2e69 on 4eb08d6178fa
+  "Set up agentq" changed .agents/skills/agentq/SKILL.md, AGENTS.md, CLAUDE.md, GEMINI.md, agentq.json`,
+];
+
 scenario("the page about protected branches shows a hosted landing and a refusal", async () => {
   const repository = await startFake(github);
   const { dir, state, server } = repository;
@@ -126,7 +153,12 @@ scenario("the page about protected branches shows a hosted landing and a refusal
   try {
     seed(repository, null);
     await repository.protect({ checks: ["test"] });
-    await replayAs(agentOf(repository), wholeSteps("guides/protected-branches.md"));
+    const steps = stepsOf(readPage("guides/protected-branches.md"));
+    for (const [index, output] of HOSTED_SET_UP.entries()) {
+      assert.ok(matches(steps[index].expected, `${output}\n`), steps[index].command);
+      steps[index].expected = output.split("\n");
+    }
+    await replayAs(agentOf(repository), whole(steps));
     assert.equal(git(dir, "show", "main:README"), "hello");
     assert.deepEqual((await repository.pulls()).map(({ state }) => state), ["merged", "closed"]);
   } finally {
