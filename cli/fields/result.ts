@@ -155,6 +155,7 @@ export const RESULT: Descriptions = {
   "decision.kind": "What was decided.",
   "decision.as": "Only for an approval: the ticket that it queued.",
   "decision.reason": "Why the ticket was declined or given up. An approval lacks it.",
+  "decision.cause": "Why `run` cancelled it.",
   approvedBy: "Who queued the ticket with `approve`.",
   method: "How the candidate was added, unless it was merged: `squash` or `rebase`.",
   machine: "The machine that ran the checks and has their log.",

@@ -37,6 +37,7 @@ export const TASK_STATUS: Descriptions = {
     "Set if it was cancelled or reverted. For a `refused` task, it is the request for changes.",
   "ended.by": "Who cancelled it, or the author of the revert.",
   "ended.reason": "The reason given for the cancellation, or the title of the revert.",
+  "ended.cause": "Why `run` cancelled it, such as `pruned`.",
   "ended.at": "When it was cancelled or the revert landed, in milliseconds since 1970.",
   "ended.task": "The number of the revert's task. Null for a cancellation.",
   tickets: "Its tickets, oldest first.",

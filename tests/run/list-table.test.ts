@@ -6,7 +6,6 @@ import { matches, wordingOf } from "../../src/run/base/wording.ts";
 import { historyAt } from "../../src/run/list/history.ts";
 import { landingsIn, NO_HISTORY } from "../../src/run/rules/history.ts";
 import { verdictOf } from "../../src/run/rules/list.ts";
-import { GIVEN_UP } from "../../src/run/rules/task.ts";
 import { git, tempDir, write } from "../helpers/git.ts";
 import { task as taskWith } from "./stories.ts";
 
@@ -17,8 +16,8 @@ const task = (needs, state, more = {}) => ({
 });
 const landed = (more = {}) => task(null, "landed", { landed: "oid", ...more });
 const landing = (more = {}) => ({ landing: { isUndone: false, isSame: true, ...more } });
-const ended = (reason) => task(null, "cancelled", { ended: { by: "Bo", reason } });
 const returned = { hasReturned: true };
+const ended = (cause) => task(null, "cancelled", { ended: { by: "Bo", cause } });
 const edited = { isSame: false };
 
 const ROWS = {
@@ -71,9 +70,9 @@ const ROWS = {
   "has a refused task": [[task("repair", "failed")], "adopt"],
   "awaits approval": [[task("approval", "approval")], "skip approval"],
   "was cancelled": [[letter("dismissed")], "skip dismissed"],
-  "was cancelled on another machine": [[ended(GIVEN_UP.cancelled), message()], "hold dismissed"],
-  "was declined": [[ended("no")], "skip removed"],
-  "was set aside, and is back": [[ended(GIVEN_UP.setAside)], "adopt"],
+  "was cancelled on another machine": [[ended("cancelled"), message()], "hold dismissed"],
+  "was declined": [[ended(undefined)], "skip removed"],
+  "was set aside, and is back": [[ended("setAside")], "adopt"],
   "was replaced by hand": [[letter("dismissed"), message({ isByHand: true })], "continue"],
   "follows a job that has failed": [[letter("follows")], "skip follows"],
   "follows a job that is ticked": [[letter("follows", { isReleased: true })], "retry"],

@@ -8,7 +8,7 @@ import { type Landing, taskOrNull } from "../base/landing.ts";
 import { ownTask } from "../base/ownership.ts";
 
 /** The task of a dead letter stays open, so that a retry or a person can repair it. */
-export const REASONS = {
+const REASONS = {
   dead: `${CHANGES_REQUESTED} its job has failed, so check that it is complete`,
   ...GIVEN_UP,
 } as const;
@@ -16,9 +16,10 @@ export const REASONS = {
 export async function cancelTask(
   landing: Landing,
   { ticket, branch }: TaskStatusDocument,
-  why: keyof typeof REASONS,
+  cause: keyof typeof REASONS,
 ): Promise<void> {
-  await landing.use((client) => client.cancel(ticket, { branch, reason: REASONS[why] }));
+  const options = { branch, reason: REASONS[cause], cause };
+  await landing.use((client) => client.cancel(ticket, options));
 }
 
 const WITHDRAWS = {

@@ -11,7 +11,7 @@ export interface Task {
   readonly claimedBy: string | null;
   readonly endedAt: number | null;
   /** Who has cancelled it, and why. */
-  readonly ended?: { readonly by: string | null; readonly reason: string | null } | null;
+  readonly ended?: { readonly by: string | null; readonly cause?: string | undefined } | null;
   readonly tickets: readonly {
     readonly ticket: number;
     readonly candidate: string;
@@ -19,7 +19,7 @@ export interface Task {
   }[];
 }
 
-/** The reasons with which `run` cancels a task. */
+/** The causes for which `run` cancels a task, each with its reason. The origin stores both. */
 export const GIVEN_UP = {
   cancelled: "its job was cancelled",
   pruned: "its job was pruned",
@@ -31,8 +31,7 @@ export const GIVEN_UP = {
 
 /** Null unless `run` has cancelled the task. */
 export const whyGivenUp = ({ ended }: Task): keyof typeof GIVEN_UP | null =>
-  (Object.keys(GIVEN_UP) as (keyof typeof GIVEN_UP)[])
-    .find((why) => GIVEN_UP[why] === ended?.reason) ?? null;
+  (Object.keys(GIVEN_UP) as (keyof typeof GIVEN_UP)[]).find((why) => why === ended?.cause) ?? null;
 
 export const isSetAside = (task: Task): boolean =>
   whyGivenUp(task) === "setAside" || whyGivenUp(task) === "unqueued";

@@ -9,6 +9,7 @@
 import * as z from "zod/mini";
 import { AgentqError } from "../../../errors.ts";
 import type { Oid, RefUpdate } from "../../../git/types.ts";
+import { withCause } from "../../../migrations/decisions.ts";
 import { chainCommit, type NewCommit, parseChainCommit } from "./chain-commit.ts";
 import { count, decisionSchema, oid } from "./message-schemas.ts";
 import { decisionsRef } from "./names.ts";
@@ -44,7 +45,8 @@ async function parseEntry(
 ): Promise<Entry> {
   try {
     const { message, parents: [parent] } = await parseChainCommit("lock", oid, content);
-    return { ...entrySchema.parse(JSON.parse(message)), oid, parent };
+    const entry = entrySchema.parse(JSON.parse(message));
+    return { ...entry, decisions: entry.decisions.map(withCause), oid, parent };
   } catch (cause) {
     throw new AgentqError("corrupt-chain", `commit ${oid} in ${decisionsRef(names)} is not valid`, {
       cause,

@@ -97,10 +97,11 @@ export function assertValidReason(reason: string): void {
 export async function closeTicket(
   queue: Queue,
   snapshot: Snapshot,
-  { ticket, candidate, kind, by, reason }: Omit<Closing, "at">,
+  { ticket, candidate, kind, by, reason, cause }: Omit<Closing, "at">,
   signal?: AbortSignal,
 ): Promise<Decision> {
   assertValidReason(reason ?? "");
   const closing = { ticket, candidate, kind, by, reason: reason ? withoutSecrets(reason) : null };
-  return await recordDecision(queue, snapshot, { ...closing, at: systemClock.wall() }, signal);
+  const decision = { ...closing, ...cause !== undefined && { cause }, at: systemClock.wall() };
+  return await recordDecision(queue, snapshot, decision, signal);
 }

@@ -125,9 +125,9 @@ function endOf(
     const [by, at] = [revert.rows[0]!.author ?? null, revert.result?.endedAt ?? null];
     return { by, reason: titleOfShared(revert), at, task: revert.number };
   }
-  const { by = null, reason = null, at = null } = closing ?? {};
+  const { by = null, reason = null, at = null, cause } = closing ?? {};
   return state === "closed" || state === "refused" && closing
-    ? { by, reason, at, task: null }
+    ? { by, reason, ...cause !== undefined && { cause }, at, task: null }
     : null;
 }
 

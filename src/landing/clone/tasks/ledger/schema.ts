@@ -34,6 +34,7 @@ export const taskStatusDocument = z.object({
   ended: z.nullable(z.object({
     by: z.nullable(z.string()),
     reason: z.nullable(z.string()),
+    cause: z.optional(z.string()),
     at: z.nullable(z.number()),
     task: z.nullable(count),
   })),
