@@ -97,6 +97,13 @@ export const RUN_COMMAND: CommandSpec = {
       value: "USD",
       description: "start no further agent once the run has spent this much (needs --agent claude)",
     },
+    {
+      name: "wait-for-approval",
+      kind: "seconds",
+      value: "S",
+      min: 0,
+      description: "wait up to S seconds for each approval, and repair what a reviewer sends back",
+    },
     ...WORK_FLAGS.map((flag) => ({ ...flag, ...CHANGED[flag.name] })),
     ...SUBMIT_FLAGS.filter(({ name }) => name.startsWith("verify-")),
     ...LANDER_FLAGS,

@@ -19,7 +19,7 @@ import { workerOwner } from "./owner.ts";
 import { bytesOf } from "./payload.ts";
 import { type Handler, startWorker, type Worker, type WorkerOptions } from "./worker.ts";
 import { ackOrThrow } from "./backends/shared.ts";
-import { checkArgument } from "./arguments.ts";
+import { assertStoresDelays, checkArgument } from "./arguments.ts";
 import { AgentqError } from "../errors.ts";
 
 /** What may be enqueued: bytes, text, or any JSON value (stored as JSON text). */
@@ -97,11 +97,7 @@ export function namedQueue(
     name,
     enqueue: async (given, enqueueOptions = {}) => {
       const { id, delayMs, accept } = checkArgument("enqueueOptions", enqueueOptions);
-      if (delayMs && !backend.storesDelays) {
-        throw new AgentqError("backend-unsupported", `${backend.label} cannot delay a message`, {
-          hint: "Use the store, SQLite or Redis.",
-        });
-      }
+      if (delayMs) assertStoresDelays(backend);
       const data = toBytes(options.onEnqueue ? await options.onEnqueue(given) : given);
       await ensure();
       const [made] = await backend.enqueue(name, [{

@@ -69,6 +69,7 @@ const ROWS = {
   "has a waiting task": [[task(null, "queued")], "adopt"],
   "has a refused task": [[task("repair", "failed")], "adopt"],
   "awaits approval": [[task("approval", "approval")], "skip approval"],
+  "awaits approval, as the run does": [[task("approval", "approval"), { waits: true }], "adopt"],
   "was cancelled": [[letter("dismissed")], "skip dismissed"],
   "was cancelled on another machine": [[ended("cancelled"), message()], "hold dismissed"],
   "was declined": [[ended(undefined)], "skip removed"],

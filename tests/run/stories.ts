@@ -32,4 +32,6 @@ export const factsOf = (job, task) => ({
   },
   ...{ id: "job", job, task, returns: 0, parents: [], excuse: null, now: 0, show: "show" },
   limits: { maxAttempts: 5, maxRepairs: 2, patienceMs: Infinity },
+  approvalMs: 0,
+  lastWait: null,
 });

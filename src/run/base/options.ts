@@ -50,6 +50,8 @@ export interface RunOptions extends Settings {
   readonly maxRuns?: number | undefined;
   /** Starts no further agent once its program has reported this cost, in US dollars. */
   readonly maxCost?: number | undefined;
+  /** Keeps a job under way for this long for each ticket that needs approval. Requested changes count as a repair. */
+  readonly waitForApprovalMs?: number | undefined;
   readonly worker?: Omit<WorkerOptions, "create" | "mayTake">;
   /** Its `failStatus` defaults to 65, and its `pauseStatus` to 75. They apply only to a plain command. */
   readonly agent?: Omit<CommandHandlerOptions, "cwd" | "env" | "redact" | "onExit">;
@@ -89,6 +91,7 @@ const runOptions = z.strictObject({
   repairs: z.optional(integer(0)),
   maxRuns: z.optional(integer(1)),
   maxCost: z.optional(z.number().check(z.gt(0))),
+  waitForApprovalMs: z.optional(integer(0)),
   worker: z.optional(z.looseObject({ maxAttempts: z.optional(integer(1)), onEvent: callback() })),
   agent: part,
   checks: part,

@@ -44,6 +44,7 @@ export interface Ground extends Queues {
   readonly clientOptions: ClientOptions;
   /** It goes on working after the run is stopped. */
   readonly landing: Landing;
+  readonly approvalMs: number;
 }
 
 export interface Run extends Ground {

@@ -13,17 +13,23 @@ import { messagesOf, type Queues } from "./run.ts";
 
 const FIRST_DELAY_MS = 1000;
 const MAX_DELAY_MS = 30_000;
+/** A job that waits keeps its place. The worker needs up to this long for each, to get to the jobs behind them. */
+const PASS_MS = 3000;
 
 export interface Waiting {
   /** Returns the error that puts the job back. */
   defer(job: JobName, reason: string, wait: Wait | null): Deferral;
-  isDeferred(job: JobName): boolean;
+  /** It is undefined unless the job is deferred. */
+  waitOf(job: JobName): Wait | null | undefined;
   /** Call it when a job goes on. */
   forget(job: JobName): void;
-  look(): Promise<ReturnType<typeof outlookOf>>;
+  /** @param isEnding only the jobs that await approval count */
+  look(isEnding: boolean): Promise<ReturnType<typeof outlookOf>>;
 }
 
-const delayAfter = (count: number): number => Math.min(FIRST_DELAY_MS * 2 ** count, MAX_DELAY_MS);
+const delayAfter = (count: number, jobs = 0): number =>
+  Math.min(FIRST_DELAY_MS * 2 ** count, Math.max(MAX_DELAY_MS, jobs * PASS_MS));
+const isOver = (wait: Wait | null): boolean => !wait || Date.now() >= (wait.until ?? Infinity);
 
 export function createWaiting(queues: Queues, landing: Landing): Waiting {
   const deferred = new Map<string, { readonly count: number; readonly wait: Wait | null }>();
@@ -49,15 +55,16 @@ export function createWaiting(queues: Queues, landing: Landing): Waiting {
     return label !== null && ![...deferred.keys()].some((key) => key.startsWith(label));
   }
 
-  async function look(isUrgent: boolean): ReturnType<Waiting["look"]> {
-    if (deferred.size === 0 || await isNextFree()) return "take";
+  async function look(isEnding: boolean, isUrgent = false): ReturnType<Waiting["look"]> {
+    if (!isEnding && (deferred.size === 0 || await isNextFree())) return "take";
     const messages = await messagesOf(queues);
     const busy = new Set(messages.filter(({ state }) => state === "processing").map(labelOf));
     const idle = messages.filter((one) => !busy.has(labelOf(one))).map((message) => ({
       isDue: (message.dueAt ?? 0) <= Date.now(),
       wait: deferred.get(keyOf(nameOf(message)))?.wait ?? null,
-    }));
-    if (idle.some(({ isDue, wait }) => isDue && wait === null)) return "take";
+    })).filter(({ wait }) => !isEnding || wait?.until !== undefined);
+    if (isEnding && idle.length === 0) return "stuck";
+    if (idle.some(({ isDue, wait }) => isDue && isOver(wait))) return "take";
     const tasks = idle.some(({ wait }) => wait && "key" in wait) ? await openTasks(isUrgent) : null;
     const pending = idle.map(({ isDue, wait }) => {
       return { isDue, wait, task: wait && "key" in wait ? tasks!.get(wait.key) : undefined };
@@ -65,7 +72,7 @@ export function createWaiting(queues: Queues, landing: Landing): Waiting {
     const outlook = outlookOf(pending, new Set(messages.map(({ id }) => id)), busy.size > 0);
     // Only a new listing can end a run.
     const isStale = tasks !== null && !isUrgent && listing!.count > 0;
-    return outlook === "stuck" && isStale ? await look(true) : outlook;
+    return outlook === "stuck" && isStale ? await look(isEnding, true) : outlook;
   }
 
   return {
@@ -73,10 +80,10 @@ export function createWaiting(queues: Queues, landing: Landing): Waiting {
       const count = deferred.get(keyOf(job))?.count ?? 0;
       deferred.set(keyOf(job), { count: count + 1, wait });
       listing = undefined;
-      return new Deferral(reason, delayAfter(count));
+      return new Deferral(reason, delayAfter(count, wait?.until ? deferred.size : 0));
     },
-    isDeferred: (job) => deferred.has(keyOf(job)),
+    waitOf: (job) => deferred.get(keyOf(job))?.wait,
     forget: (job) => void deferred.delete(keyOf(job)),
-    look: () => look(false),
+    look,
   };
 }

@@ -40,8 +40,8 @@ export async function close(delivery: Delivery, closing: Closing): Promise<Error
   // A dead letter's repair must not keep others from the task.
   if (isDeadLetter(ending) && task !== null && job.round !== null) await delivery.renewClaim(0);
   if (ending.kind === "failed" && task?.needs === "repair" && job.failure === null) {
-    const ticket = newestTicket(task)!;
-    await noteRefusal(delivery, (await run.landing.use((client) => client.show(ticket))).result);
+    const { result } = await run.landing.use((client) => client.show(newestTicket(task)!));
+    await noteRefusal(delivery, result, task);
   }
   if (closing.do !== "cancel") await noteChanges(delivery, task);
   await place.note({ type: "closed", ending });
@@ -52,7 +52,7 @@ export async function close(delivery: Delivery, closing: Closing): Promise<Error
       tell("warn", unreadNote(record.id));
     }
     const usual = ending.kind === "approval" ? "it needs approval" : "it has landed";
-    tell("end", ending.kind === "incomplete" ? ending.reason! : usual);
+    tell("end", ["incomplete", "removed"].includes(ending.kind) ? ending.reason! : usual);
     return null;
   }
   await cleanUp(run.source);

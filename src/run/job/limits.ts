@@ -48,7 +48,7 @@ async function hasNoHope(run: Run, excuse: Excuse): Promise<boolean> {
   if (!run.options.worker?.untilEmpty) return false;
   const tries = groupBy(run.night.filter(({ ended }) => ended >= run.beganAt), ({ job }) => job);
   const jobs = (await messagesOf(run)).map(nameOf).map((name) => ({
-    isDeferred: run.waiting.isDeferred(name),
+    isDeferred: run.waiting.waitOf(name) !== undefined,
     tries: tries.get(keyOf(name))?.length ?? 0,
   }));
   return isHopeless(excuse, jobs, limitsOf(run.options).maxAttempts);
@@ -65,7 +65,8 @@ export async function deferExcused(
   const recent = streakOf(run.night).filter(({ ended }) => ended >= run.beganAt);
   const { size } = new Set(recent.map(({ job }) => job));
   if (size >= maxFailures || await hasNoHope(run, excuse)) {
-    run.drain(`${size} different jobs have failed in a row, the last with ${reason}`);
+    const endRun = run.approvalMs > 0 ? run.starts.close : run.drain;
+    endRun(`${size} different jobs have failed in a row, the last with ${reason}`);
   }
   const end = hasEverWorked && patienceMs < Infinity
     ? ` until ${new Date(since + patienceMs).toISOString().slice(11, 16)} UTC`

@@ -1,8 +1,9 @@
 /** Records why a job's ticket was refused, so that no display needs the origin for it. */
 import * as z from "zod/mini";
 import { failureNames } from "../../landing/checks/runs/failure-names.ts";
-import { splitReport } from "../../landing/client/commands/presentation.ts";
+import { REASONS, splitReport } from "../../landing/client/commands/presentation.ts";
 import type { ResultDocument } from "../../landing/client/commands/schemas.ts";
+import type { Task } from "../rules/task.ts";
 import type { Delivery } from "./delivery.ts";
 
 const checked = z.object({ verify: z.object({ cmd: z.string() }) });
@@ -32,7 +33,9 @@ export function failureOf(result: ResultDocument): string {
 export async function noteRefusal(
   { place }: Delivery,
   result: ResultDocument | null,
+  { ended }: Task,
 ): Promise<void> {
-  const failure = result === null ? "" : failureOf(result);
+  const request = result?.reason === REASONS.approval ? ended?.reason : null;
+  const failure = request ?? (result === null ? "" : failureOf(result));
   if (failure !== "") await place.note({ type: "refused", failure });
 }

@@ -26,7 +26,7 @@ function noteWording({ run, record, parts, item }: Delivery): void {
 export async function readText(delivery: Delivery): Promise<readonly string[]> {
   const { run, record, landing, signal, item, parts } = delivery;
   const { id } = record;
-  const isNew = !record.job.hasBegun && !run.waiting.isDeferred(record);
+  const isNew = !record.job.hasBegun && run.waiting.waitOf(record) === undefined;
   const text = textOf(delivery);
   const after = await readDependencies(run, landing, { id, text, isNew }, signal);
   for (const warning of after.warnings) delivery.tell("warn", warning);

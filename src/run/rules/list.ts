@@ -32,6 +32,8 @@ export interface ItemFacts {
   readonly hasReturned: boolean;
   /** This machine has what `queue failed retry` needs to send a reverted job back. */
   readonly canBeSentBack: boolean;
+  /** The run waits for approvals, and no record says that the task lacks some of the job's work. */
+  readonly waits: boolean;
 }
 
 export const ITEM_ACTIONS = [
@@ -65,12 +67,12 @@ type Work = Pick<ItemFacts, "task" | "landing" | "hasReturned">;
 
 /** Its task or its commits decide. Null if it has neither. */
 function byItsWork(facts: ItemFacts): Verdict | null {
-  const { task, landing, message, canBeSentBack } = facts;
+  const { task, landing, message, canBeSentBack, waits } = facts;
   const why = task && whyGivenUp(task);
   if (task !== null && (isOpen(task) || isSetAside(task))) {
     if (!task.isSame) return CHANGE;
     if (message !== null) return { do: "continue" };
-    return task.needs === "approval" ? { do: "skip", kind: "approval" } : { do: "adopt" };
+    return task.needs === "approval" && !waits ? { do: "skip", kind: "approval" } : { do: "adopt" };
   }
   if (why === "reworded") return { do: message === null ? "add" : "continue" };
   if (why !== null) return { do: "hold", kind: "dismissed", reason: CANCELLED };

@@ -66,7 +66,8 @@ export function outlookOf(
     wait === null || ("job" in wait ? !queued.has(wait.job) : hasMoved(wait.task, task))
   );
   if (free.some(({ isDue }) => isDue)) return "take";
-  const mayChange = isBusy || free.length > 0 || pending.some(({ task }) => task && isMoving(task));
+  const mayChange = isBusy || free.length > 0 ||
+    pending.some(({ task, wait }) => wait?.until !== undefined || task && isMoving(task));
   return mayChange || pending.length === 0 ? "wait" : "stuck";
 }
 

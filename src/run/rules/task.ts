@@ -11,7 +11,7 @@ export interface Task {
   readonly claimedBy: string | null;
   readonly endedAt: number | null;
   /** Who has cancelled it, and why. */
-  readonly ended?: { readonly by: string | null; readonly cause?: string | undefined } | null;
+  readonly ended?: Readonly<{ by: string | null; reason: string | null; cause?: string }> | null;
   readonly tickets: readonly {
     readonly ticket: number;
     readonly candidate: string;

@@ -33,7 +33,7 @@ export async function groundOf(
   const source = sourceOf(context);
   if (source.caller && format) assertSameFormat(source.caller.objects.format, format, origin.url);
   const cache = openCache(source, format);
-  const { branch, namespace, state } = options;
+  const { branch, namespace, state, waitForApprovalMs: approvalMs = 0 } = options;
   const clientOptions = { branch, namespace, state };
   if (branch !== undefined) {
     const { refs } = await origin.refs(["refs/heads/"], signal);
@@ -50,5 +50,5 @@ export async function groundOf(
       : found,
   };
   const landing = { use: clientIn(cache, clientOptions), withOrigin: cache.withOrigin };
-  return { ...queues, source, target, cache, clientOptions, landing };
+  return { ...queues, source, target, cache, clientOptions, landing, approvalMs };
 }

@@ -16,7 +16,7 @@ import { groundOf } from "./ground.ts";
 
 export type PreviewOptions =
   & Settings
-  & Pick<RunOptions, "list" | "checks" | "signal" | "onProgress">;
+  & Pick<RunOptions, "list" | "checks" | "signal" | "onProgress" | "waitForApprovalMs">;
 
 /**
  * Says what `runJobs` would do with each item of `options.list`, as `agentq run --dry-run` does. It changes no queue.
