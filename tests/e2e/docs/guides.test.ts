@@ -7,6 +7,8 @@ import { startFake } from "../../hosts/fake-host.ts";
 import { agentOf, seed, startCi } from "../../hosts/hosted-repository.ts";
 import { filesOn, openLabelled, pushTo } from "../../hosts/labels.ts";
 import { scenario, until } from "../harness/scenario.ts";
+import { blocksOf, folderOf, settingsOf } from "../recipes/project.ts";
+import { APPROVE, reject } from "../recipes/reviewer.ts";
 import { BLOCKS, CHECK, userIn, withEdits, withProject } from "./guide-blocks.ts";
 
 /** The sections whose blocks no story of this file plays, and why. */
@@ -267,6 +269,64 @@ projectStory(
     for (const block of [status, `${report}; cat ~/night.html`, ...others]) {
       assert.match(await ada(block), /server/);
     }
+  },
+);
+
+projectStory(
+  "an owner ticks the landed boxes, and no others",
+  WITHOUT_SETTINGS,
+  ["night-shift.md: Tick the landed boxes"],
+  async ({ ada, next }) => {
+    const recipe = next();
+    const run = "agentq run night --from TODO.md --agent claude";
+    ada.install("claude", claude('echo done > "$AGENTQ_KEY.txt"'));
+    /** In these lists, `[+]` is an open box that the recipe must tick. */
+    const save = (list: string) => write(ada.dir, "TODO.md", list.replaceAll("[+]", "[ ]"));
+    async function expectTicks(list: string, script = recipe) {
+      save(list);
+      await ada(script);
+      assert.equal(await ada("cat TODO.md"), list.replaceAll("[+]", "[x]"));
+    }
+
+    const moved = "- [+] Moved [ ]\r\n  1. [+] Its step\r\n";
+    const fenced = "- [ ] Fenced\r\n  ```\r\n  - [ ] Example\r\n  ```\r\n";
+    save(`${moved}- [ ] Edited\r\n  Old detail\r\n${fenced}`);
+    await ada(run);
+    await expectTicks(
+      `A stray\rreturn\r\n\r\n- [ ] New\r\n${fenced}${moved} - [ ] Edited\r\n   New detail`,
+    );
+
+    const section = "### First\n\n- [+] One\n- [+] Two\n";
+    save(section);
+    await ada(`${run} --job-heading 3`);
+    await expectTicks(section.replaceAll("[+]", "[ ]"));
+    await expectTicks(
+      `### Before\n- [ ] One\n${section}### After\n- [ ] Two\n`,
+      recipe.replace("--dry-run", "--dry-run --job-heading 3"),
+    );
+  },
+);
+
+projectStory(
+  "a night waits for its reviewer",
+  [true],
+  ["night-shift.md: Wait for a reviewer"],
+  async ({ ada, ben, lines, origin, next }) => {
+    const settings = { ...JSON.parse(await ada("cat agentq.json")), ...settingsOf("review") };
+    write(ada.dir, "agentq.json", JSON.stringify(settings));
+    await ada("git commit -qam 'Review every file'; git push -q");
+    ada.install(
+      "claude",
+      `grep -q 'Changes requested: Say more' && word=more; ${claude("echo ${word:-less} > a.txt")}`,
+    );
+    ben.install("claude", `if grep -q +more; then ${APPROVE}; else ${reject("Say more")}; fi`);
+    const loop = `REVIEW_POLL_SECONDS=1 ${folderOf("review")}/${blocksOf("review")[0]}`;
+    await ben.keepRunning(loop, async () => {
+      const output = await ada(`echo '- [ ] Speak' > TODO.md\n${next()}`);
+      assert.match(output, /Speak: repair: Changes requested: Say more/);
+    });
+    assert.deepEqual(lines(), ["more"]);
+    assert.match(git(origin, "log", "-1", "main"), /Agentq-Approved-By: ben/);
   },
 );
 
