@@ -152,3 +152,21 @@ scenario("the cancel of a job that waits withdraws its task, and ends the run", 
   assert.equal((await world.jobOf("a")).outcome, "removed");
   assert.equal((await world.taskOf("a")).ended.cause, "cancelled");
 });
+
+scenario("the repair of an approved job's conflict or failure needs a new approval", async () => {
+  const world = await reviewed(`case $id$round in
+    ajob) echo a > list ;;
+    bjob) echo b > list; touch broken ;;
+    *) if once merged; then echo a b > list; else rm broken; fi ;;
+  esac`);
+  for (const id of ["a", "b"]) await world.enqueue(id);
+  const { done } = world.startRun(...WAIT, "--repairs", "1");
+  await world.waiting("b");
+  for (const id of ["a", "b", "b", "b"]) await world.approve(id);
+  assert.equal((await done).status, 0);
+  assert.deepEqual(
+    (await world.taskOf("b")).tickets.map(({ state }) => state),
+    ["approval", "conflict", "approval", "failed", "approval", "landed"],
+  );
+  assert.equal(world.show("list"), "a b");
+});
