@@ -4,6 +4,7 @@ import { dirname, join } from "node:path";
 import { attempt } from "../../errors.ts";
 import { namesIn } from "../../git/files.ts";
 import { quietly } from "../../platform/quietly.ts";
+import { isUnanswered, type JobRecord, recordsIn } from "./records.ts";
 
 /** How long the log, the clone and the record of a job that has ended are kept. */
 export const KEPT_MS: number = 7 * 24 * 3600_000;
@@ -80,6 +81,12 @@ export function lastWordsIn(path: string): string | null {
   return words?.slice(-MAX_LAST_WORDS).toWellFormed() ?? null;
 }
 
+/** What a job that may still go on has changed. Its clone may be gone. */
+const workOf = (record: JobRecord): string[] =>
+  record.job.ending === null || isUnanswered(record)
+    ? [logPathOf(record, "patch"), logPathOf(record, "diff")]
+    : [];
+
 /** Removes the logs that are older than a week, and the oldest ones beyond the total size. It never throws. */
 export function pruneLogs(directory: string): void {
   quietly(() => {
@@ -87,11 +94,12 @@ export function pruneLogs(directory: string): void {
       .map((path) => ({ path, stat: fs.statSync(path) }))
       .sort((a, b) => b.stat.mtimeMs - a.stat.mtimeMs);
     let total = 0;
+    let needed: string[] | undefined;
     for (const { path, stat } of logs) {
       total += stat.size;
-      if (total > MAX_TOTAL_BYTES || Date.now() - stat.mtimeMs > KEPT_MS) {
-        fs.rmSync(path, { force: true });
-      }
+      if (total <= MAX_TOTAL_BYTES && Date.now() - stat.mtimeMs <= KEPT_MS) continue;
+      needed ??= recordsIn([directory]).flatMap(workOf);
+      if (!needed.includes(path)) fs.rmSync(path, { force: true });
     }
   });
 }

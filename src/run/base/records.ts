@@ -116,14 +116,17 @@ export const recordsIn = (directories: readonly string[]): JobRecord[] =>
   directories.flatMap(listRecords).filter((record) => record !== null)
     .sort((a, b) => a.startedAt - b.startedAt);
 
+/** The directories of the jobs for all origins and branches. */
+export const directoriesIn = (state: string): string[] =>
+  namesIn(join(state, "jobs")).map((name) => join(state, "jobs", name));
+
 /** This machine's records of some queues, whatever their origin and branch. */
 export function recordsOfQueues(
   state: string,
   backend: QueueBackend,
   queues: readonly string[],
 ): JobRecord[] {
-  const root = join(state, "jobs");
-  return recordsIn(namesIn(root).map((name) => join(root, name)))
+  return recordsIn(directoriesIn(state))
     .filter((record) => queues.includes(record.queue) && record.backend === backend.identity());
 }
 

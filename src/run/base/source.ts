@@ -1,10 +1,10 @@
 /**
  * What the jobs take over from the caller: its origin, its settings and its login.
  *
- *   STATE/jobs/ORIGIN/cache/     the fetched objects (cache.ts)
- *   STATE/jobs/ORIGIN/records/   a record for each job (records.ts)
- *   STATE/jobs/ORIGIN/logs/      a log for each job (logs.ts)
- *   STATE/jobs/ORIGIN/clones/    a folder for each job, with its clone (clones.ts)
+ *   STATE/jobs/ORIGIN/cache/     the fetched objects of all branches (cache.ts)
+ *   STATE/jobs/BRANCH/records/   a record for each job (records.ts)
+ *   STATE/jobs/BRANCH/logs/      a log for each job (logs.ts)
+ *   STATE/jobs/BRANCH/clones/    a folder for each job, with its clone (clones.ts)
  */
 import { join } from "node:path";
 import { type GitConfig, openConfig } from "../../git/config/config.ts";
@@ -43,6 +43,8 @@ export interface Source {
   readonly url: string;
   readonly isLocal: boolean;
   readonly namespace: string;
+  /** Null if the run has named none. */
+  readonly branch: string | null;
   readonly state: string;
   /** The directory of the jobs for this origin and branch. */
   readonly directory: string;
@@ -95,7 +97,7 @@ export function sourceOf(context: Context): Source {
   const url = withoutPassword(whole);
   const { branch, namespace, stateDirectory: state } = context;
   return {
-    ...{ url, namespace, state, caller, config },
+    ...{ url, namespace, branch, state, caller, config },
     isLocal,
     directory: directoryOf({ state, url, namespace }, branch),
     settings: [

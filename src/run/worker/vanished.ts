@@ -15,14 +15,14 @@ import type { NewEvent } from "../rules/events.ts";
 import { landsByItself, type Task } from "../rules/task.ts";
 import { endingOf, type Letter } from "../rules/view.ts";
 import { listJobs } from "../show/listing.ts";
-import { amend, isUnanswered, type JobRecord } from "../base/records.ts";
-import { recordsOf, type Run } from "../base/run.ts";
+import { amend, isUnanswered, type JobRecord, recordsOfQueues } from "../base/records.ts";
+import type { Run } from "../base/run.ts";
 
 /** Returns the job's own task. A ticket that somebody else has made or approved since is theirs to decide. */
 async function abandon({ landing, source }: Run, record: JobRecord): Promise<Task | null> {
   const { clone } = record.job;
   if (clone !== null) await endProcesses(clone).then(() => forgetSubmissions(source.state, clone));
-  const task = await ownTask(landing, record);
+  const task = record.directory === source.directory ? await ownTask(landing, record) : null;
   if (task === null) return null;
   const isLeftOver = clone !== null && fs.existsSync(join(clone, ".git")) && landsByItself(task) &&
     !task.tickets.some(({ reason }) => reason === REASONS.approval) &&
@@ -42,7 +42,11 @@ async function close(run: Run, record: JobRecord, place: Letter | "gone"): Promi
 export async function closeVanished(run: Run): Promise<void> {
   const isOpen = ({ job: { ending, clone } }: JobRecord): boolean =>
     !ending && (!clone || isFree(clone));
-  const records = recordsOf(run).filter((record) => isOpen(record) || isUnanswered(record));
+  // Only a run on a task's own branch can tell what has become of it.
+  const isKnown = ({ directory, job }: JobRecord): boolean =>
+    directory === run.source.directory || job.task === null;
+  const records = recordsOfQueues(run.source.state, run.backend, run.queues)
+    .filter((record) => isOpen(record) && isKnown(record) || isUnanswered(record));
   if (records.length === 0) return;
   for (const { record, place } of await listJobs(run, records)) {
     if (record === undefined || place !== "gone" && typeof place === "string") continue;
