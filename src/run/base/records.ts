@@ -106,10 +106,13 @@ function write(record: Omit<JobRecord, "job">): void {
 export const reread = (record: JobRecord): JobRecord | null =>
   read(record.directory, pathOf(record));
 
+const pathsIn = (directory: string): string[] =>
+  namesIn(join(directory, "records")).filter((name) => name.endsWith(".json"))
+    .map((name) => join(directory, "records", name));
+
 /** The records of all backends, and null for each one that cannot be read. */
 export const listRecords = (directory: string): (JobRecord | null)[] =>
-  namesIn(join(directory, "records")).filter((name) => name.endsWith(".json"))
-    .map((name) => read(directory, join(directory, "records", name)));
+  pathsIn(directory).map((path) => read(directory, path));
 
 /** The readable records in these directories, oldest first. */
 export const recordsIn = (directories: readonly string[]): JobRecord[] =>
@@ -145,6 +148,33 @@ const addressOf = ({ kind, label }: QueueBackend): string =>
     ? `${kind}:${absolutePath(label.slice(kind.length + 1))}`
     : label;
 
+interface Place {
+  readonly directory: string;
+  readonly backend: QueueBackend;
+  readonly target: Target;
+}
+
+/** The newest record with the message's token in another directory, unless its own has one. */
+export function recordElsewhere(
+  state: string,
+  job: Parameters<typeof pathOf>[0],
+): JobRecord | undefined {
+  if (fs.existsSync(pathOf(job))) return undefined;
+  return directoriesIn(state).filter((one) => one !== job.directory)
+    .flatMap((directory) =>
+      pathsIn(directory).filter((path) => attempt(() => readText(path))?.includes(job.name))
+        .flatMap((path) => read(directory, path) ?? [])
+    )
+    .filter((record) => record.token === job.name && keyOf(record) === keyOf(job))
+    .sort((a, b) => a.startedAt - b.startedAt).at(-1);
+}
+
+export function moveRecord(old: JobRecord, { backend, ...place }: Place, event: NewEvent): void {
+  const events = [...old.events, ...stamped([event])];
+  write({ ...old, ...place, backend: backend.identity(), address: addressOf(backend), events });
+  writingTo(pathOf(old), () => fs.rmSync(pathOf(old), { force: true }));
+}
+
 function find(job: Parameters<typeof pathOf>[0], delivery: Delivery): JobRecord | null {
   const found = read(job.directory, pathOf(job));
   const { ending, retry } = found?.job ?? {};
@@ -158,7 +188,7 @@ function find(job: Parameters<typeof pathOf>[0], delivery: Delivery): JobRecord 
 
 /** @param inherited gives the events with which a new record begins */
 export function holdRecord(
-  place: { readonly directory: string; readonly backend: QueueBackend; readonly target: Target },
+  place: Place,
   delivery: Delivery & { readonly queue: string },
   inherited: () => unknown[],
   onUpdate: (record: JobRecord) => void,

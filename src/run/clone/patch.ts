@@ -5,6 +5,7 @@
 import { Buffer } from "node:buffer";
 import fs from "node:fs";
 import { join } from "node:path";
+import { attempt } from "../../errors.ts";
 import { openRepository } from "../../git/repository/repository.ts";
 import type { Oid } from "../../git/types.ts";
 import { diff } from "../../landing/clone/working-copy/diff.ts";
@@ -12,6 +13,7 @@ import type { DiffDocument } from "../../landing/clone/working-copy/schemas.ts";
 import { logPathOf } from "../base/logs.ts";
 import type { JobRecord } from "../base/records.ts";
 import { PATCH_FILE, staysPrivate } from "./clones.ts";
+import { baseOf } from "./edits.ts";
 
 /** A file whose change is larger is left out. */
 const MAX_FILE_BYTES = 1024 * 1024;
@@ -40,12 +42,15 @@ export async function diffOfClone(
 
 /** Saves the patch of the job's latest edits, so that it outlives their clone. It never throws. */
 export async function savePatch(record: JobRecord): Promise<void> {
-  const { clone, editsFrom, earlier } = record.job;
+  const { clone, editsFrom, earlier, task } = record.job;
   const source = editsFrom === null ? earlier : { clone, tree: editsFrom };
   // The search for the repository would go on in the folders above.
   if (!source?.clone || !fs.existsSync(join(source.clone, ".git"))) return;
+  const { branch } = record.target ?? {};
+  // The agent may have pulled the work of others.
+  const base = task === null && branch && attempt(() => baseOf(source.clone!, branch));
   // The failed agent may have damaged its clone, and the job can do without.
-  await diffOfClone(source.clone, source.tree).then(({ parts }) => {
+  await diffOfClone(source.clone, base || source.tree).then(({ parts }) => {
     const patch = Buffer.concat(parts);
     if (patch.length > 0) fs.writeFileSync(logPathOf(record, "patch"), patch, { mode: 0o600 });
   }).catch(() => {});

@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { dirname, join } from "node:path";
-import { git } from "../../helpers/git.ts";
+import { git, tempDir } from "../../helpers/git.ts";
 import { runJson } from "../harness/agent.ts";
 import { withServer } from "../harness/lfs.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -92,4 +92,75 @@ scenario("a paused job of another branch keeps its clone until it is cancelled",
   age(world, 8);
   await world.run();
   assert.deepEqual(world.clones(), []);
+});
+
+const retry = ({ ada }, id: string) =>
+  runJson(ada, ["queue", "failed", "retry", "night", id, "--note", "The second"]);
+
+/** After an answer, the agent applies its patch and finishes. */
+const answering = (first: string) =>
+  `PATH=$PATH:/usr/bin; case $id:$prompt in
+    other*) touch $id ;;
+    *"The second"*) echo "$prompt" > $MARKS/prompt; reuse; rm -f broken; touch answered ;;
+    *) ${first} ;;
+  esac`;
+
+const filesOn = ({ origin }, day: string): string[] =>
+  git(origin.dir, "ls-tree", "-r", "--name-only", `feat/${day}`).split("\n");
+
+const WITH_OWN_WORK = ["agentq.json", "answered", "list", "server"];
+
+for (const days of [0, 8]) {
+  scenario(`an answer after ${days} days finds the job's edits and its question`, async () => {
+    // It pulls a commit that has reached the branch meanwhile.
+    const world = await night(answering(`touch pulled; git add pulled; git commit -qm Pulled
+      git push -q $(git config remote.origin.url) HEAD; git fetch -q; ${ASKING}`));
+    for (const id of ["other", "serve"]) await world.enqueue(id);
+    await runOn(world, "monday", 1);
+    assert.deepEqual(filesOn(world, "monday"), ["agentq.json", "list", "other", "pulled"]);
+    age(world, days);
+    await world.run();
+    await retry(world, "serve");
+    const { serve } = await runOn(world, "tuesday");
+    assert.deepEqual(filesOn(world, "tuesday"), WITH_OWN_WORK);
+    assert.match(fs.readFileSync(join(world.marks, "prompt"), "utf8"), /Which port\?/);
+    assert.deepEqual([serve.runs, serve.branch, world.clones()], [2, "feat/tuesday", []]);
+  });
+
+  scenario(`a job that was refused ${days} days ago leaves its task behind`, async () => {
+    const world = await night(answering("touch server broken"));
+    for (const id of ["other", "serve"]) await world.enqueue(id);
+    const { serve: { task } } = await runOn(world, "monday", 1, "--repairs", "0");
+    age(world, days);
+    // On the new branch, another task gets the old task's number.
+    for (const id of ["other-1", "other-2"]) await world.enqueue(id);
+    const jobs = await runOn(world, "tuesday");
+    assert.equal(jobs["other-2"].task, task);
+    await retry(world, "serve");
+    const { serve } = await world.run(0, "--branch", "feat/tuesday");
+    assert.notEqual(serve.task, task);
+    const files = filesOn(world, "tuesday").filter((path) => !path.startsWith("other-"));
+    assert.deepEqual(files, WITH_OWN_WORK);
+  });
+}
+
+scenario("a job keeps its edits and its task when the origin's URL is respelled", async () => {
+  const world = await night(
+    `case $id:$prompt in
+      *"The second"*) test -e $id || reuse; rm -f broken ;;
+      refused:*) touch $id broken ;;
+      *) touch $id; echo 'Which port?' > .agentq-blocked ;;
+    esac`,
+    { env: { AGENTQ_BACKEND: `sqlite:${join(tempDir(), "jobs.db")}` } },
+  );
+  await withServer(world.origin, async (url) => {
+    git(world.ada.dir, "remote", "set-url", "origin", url);
+    for (const id of ["asking", "refused"]) await world.enqueue(id);
+    const before = await world.run(1, "--repairs", "0");
+    git(world.ada.dir, "remote", "set-url", "origin", `${url}/`);
+    for (const id of ["asking", "refused"]) await retry(world, id);
+    const { asking, refused } = await world.run();
+    assert.deepEqual([asking.runs, refused.runs, refused.task], [2, 2, before.refused.task]);
+    assert.deepEqual(world.files(), ["agentq.json", "asking", "list", "refused"]);
+  });
 });
