@@ -10,17 +10,17 @@ const WORK = {
   hasWork: true,
   notNeeded: null,
   strays: [],
-  kept: [],
+  kept: "",
 };
 const IDLE = { isUntouched: true, hasWork: false };
-const LEFT = { strays: ["the stash"], kept: ["key.pem"] };
+const LEFT = { strays: ["the stash"], kept: "key.pem" };
 
 test("the first stop that applies decides", () => {
   for (
     const [found, expected] of [
       [{}, null],
       [{ ...IDLE, ...LEFT }, /^strays: .* left work in the stash$/],
-      [{ ...IDLE, kept: ["key.pem"] }, /^question: the agent has kept key\.pem/],
+      [{ ...IDLE, kept: "key.pem" }, /^question: the agent has kept key\.pem/],
       [{ ...LEFT, hasTask: true, isSubmitted: true }, null],
       [IDLE, /^unchanged: /],
       [{ ...IDLE, notNeeded: "It is there." }, /^unchanged: /],

@@ -1,6 +1,7 @@
 /** The step that submits the agent's work. It ends with the event `submitted` or `stopped`. */
 import { spell } from "../../advice/spell.ts";
 import { type AgentqError, type ErrorCode, isAgentqError } from "../../errors.ts";
+import { listPaths } from "../../git/paths/path-quote.ts";
 import {
   splitReport,
   type TaskStatusDocument,
@@ -97,7 +98,7 @@ export async function submit(delivery: Delivery, known: Key): Promise<Key> {
     hasWork: isEdited || hasOwnCommits(clone, delivery.run.target),
     notNeeded: job.notNeeded,
     strays: inClone(clone, (opened) => workOutsideHead(opened, task)),
-    kept: inClone(clone, keptAfterScrub),
+    kept: listPaths(inClone(clone, keptAfterScrub)),
   });
   if (objection !== null) return await end(objection);
   await delivery.assertHeld();

@@ -1,5 +1,4 @@
 /** Decides whether the agent's work may be submitted. The first row that applies stops it. */
-import { listPaths } from "../../git/paths/path-quote.ts";
 import type { Stop } from "./events.ts";
 import { NO_CHANGE, NOT_NEEDED } from "./letters.ts";
 
@@ -17,8 +16,8 @@ export interface Findings {
   readonly notNeeded: string | null;
   /** The places that have work outside HEAD. */
   readonly strays: readonly string[];
-  /** The files that `scrub` has taken out of the commits, and that are still there. */
-  readonly kept: readonly string[];
+  /** Names the files that `scrub` has taken out of the commits, and that are still there. It is empty without any. */
+  readonly kept: string;
 }
 
 export const UNCHANGED: Objection = { kind: "unchanged", reason: NO_CHANGE };
@@ -36,10 +35,9 @@ const STOPS: readonly {
   },
   {
     kind: "question",
-    applies: ({ isSubmitted, kept }) => !isSubmitted && kept.length > 0,
+    applies: ({ isSubmitted, kept }) => !isSubmitted && kept !== "",
     reason: ({ kept }) =>
-      `the agent has kept ${listPaths(kept)}, which the guard refuses. ` +
-      "A submit would leave that out",
+      `the agent has kept ${kept}, which the guard refuses. A submit would leave that out`,
   },
   {
     kind: "unchanged",
