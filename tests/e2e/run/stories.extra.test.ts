@@ -70,6 +70,16 @@ scenario("no job lands without a folder that its agent keeps", async () => {
   assert.deepEqual(world.files(), ["agentq.json", "list"]);
 });
 
+scenario("committed packages that the agent keeps need a person, unlike bytecode", async () => {
+  const world = await night(`mkdir -p $id; echo 1 > $id/pad.pyc; touch $id.txt
+    test $round = repair || { PATH=/usr/bin; git add -A; git commit -qm Work; }`);
+  for (const id of ["node_modules", "__pycache__"]) await world.enqueue(id);
+  const { node_modules: packages } = await world.run(1);
+  assert.equal(packages.state, "needs-person");
+  assert.match(packages.reason, /has kept node_modules/);
+  assert.deepEqual(world.files(), ["__pycache__.txt", "agentq.json", "list"]);
+});
+
 scenario("no job lands without a file that its agent keeps", async () => {
   const world = await night(`touch $id; case $id:$round in
     library:*) cp /bin/true lib.so ;;
