@@ -60,7 +60,7 @@ export const jobReport = z.object({
   /** The last lines of the refusal that it has not repaired, with the check's command. */
   failure: z.nullable(z.string()),
   /** What it has changed on the branch, or would. It is known once the job has ended on this host. */
-  changes: z.nullable(z.omit(changesSchema, { deleted: true, afterFailure: true })),
+  changes: z.nullable(z.omit(changesSchema, { deleted: true, afterFailure: true, leftOut: true })),
   /** What deserves a look: paths, denied calls of tools, or the names of processes. */
   marks: z.array(z.object({
     kind: z.enum(Object.keys(MARK_WORDS) as [Mark["kind"], ...Mark["kind"][]]),

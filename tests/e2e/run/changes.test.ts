@@ -21,6 +21,13 @@ scenario("a rename is no deletion, and a token in a name is redacted", async () 
   assert.deepEqual(jobs["c-leak"].newFiles, ["….txt"]);
 });
 
+scenario("a file that was left out gets a mark, and bytecode gets none", async () => {
+  const world = await night("mkdir __pycache__ é; touch app __pycache__/a.pyc; echo A=1 > é/.env");
+  await world.enqueue("a");
+  assert.deepEqual((await world.run()).a.marks, [{ kind: "left-out", items: ["é/.env"] }]);
+  assert.deepEqual(world.files(), ["agentq.json", "app", "list"]);
+});
+
 scenario("approve --key finds the waiting revert, whose command revert prints", async () => {
   const world = await night("echo x > schema", { settings: { review: ["/schema"] } });
   await world.enqueue("job");
