@@ -14,6 +14,13 @@ export interface SmudgeFilter {
   run(filter: string, path: string, blob: Oid, content: Uint8Array): Uint8Array | null;
 }
 
+/** The filters that only clean, as one that strips notebooks does. A checkout without them gives the same files. */
+export const cleanOnlyFilters = (config: GitConfig): string[] =>
+  config.subsections("filter").filter((name) =>
+    !config.get(`filter.${name}.process`) &&
+    ["", "cat"].includes(config.get(`filter.${name}.smudge`)?.trim() ?? "")
+  );
+
 /** Every file is filtered once before any is written. Results beyond this size are computed again. */
 const MAX_KEPT_BYTES = 256 * 1024 * 1024;
 

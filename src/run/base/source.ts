@@ -9,6 +9,7 @@
 import { join } from "node:path";
 import { type GitConfig, openConfig } from "../../git/config/config.ts";
 import { type ConfigEntry, quoteConfig } from "../../git/config/config-file.ts";
+import { cleanOnlyFilters } from "../../git/paths/smudge-filter.ts";
 import {
   loginOf,
   mayHavePassword,
@@ -31,12 +32,16 @@ import { currentDirectory } from "../../platform/fs/directory.ts";
 import { hash } from "../../platform/hash.ts";
 import { locate } from "./stores.ts";
 
-/**
- * Who commits, what may be committed, and how ssh is called. A clone is checked out without filters, and only that of
- * Git LFS leaves such a file unharmed.
- */
+/** Who commits, what may be committed, and how ssh is called. */
 const SETTINGS =
-  /^((user|author|committer|gpg|hook|filter\.lfs)\.|commit\.gpgsign$|core\.(sshcommand|askpass|excludesfile)$)/;
+  /^((user|author|committer|gpg|hook)\.|commit\.gpgsign$|core\.(sshcommand|askpass|excludesfile)$)/;
+
+/** A clone is checked out without filters. Any other filter than these would harm such a file. */
+function settingsOf(config: GitConfig): ConfigEntry[] {
+  const filters = ["lfs", ...cleanOnlyFilters(config)].map((name) => `filter.${name}`);
+  return ownEntries(config)
+    .filter(({ key }) => SETTINGS.test(key) || filters.includes(key.replace(/\.[^.]*$/, "")));
+}
 
 export interface Source {
   /** It has no password. */
@@ -101,7 +106,7 @@ export function sourceOf(context: Context): Source {
     isLocal,
     directory: directoryOf({ state, url, namespace }, branch),
     settings: [
-      ...ownEntries(config).filter(({ key }) => SETTINGS.test(key)),
+      ...settingsOf(config),
       ...routeOf(config, context.remote).filter((entry) => !mayHavePassword(entry)),
       { key: "agentq.namespace", value: namespace },
     ],

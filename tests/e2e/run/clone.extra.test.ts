@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { join } from "node:path";
-import { git, tempDir, write } from "../../helpers/git.ts";
+import { commit, git, tempDir, write } from "../../helpers/git.ts";
 import { toolPath } from "../harness/agent.ts";
 import { holds, withServer } from "../harness/lfs.ts";
 import { scenario } from "../harness/scenario.ts";
@@ -31,12 +31,33 @@ scenario(
   async () => {
     const world = await night("echo private > $id; echo 'Add notes' > .agentq-message");
     git(world.ada.dir, "config", "filter.strip.clean", "/bin/sed s/private/public/");
+    git(world.ada.dir, "config", "filter.strip.smudge", "/bin/sed s/public/private/");
     write(world.ada.dir, ".git/info/attributes", "*.txt filter=strip\n");
     for (const id of ["notes.txt", "plain"]) await world.enqueue(id);
     assert.match((await world.run(1))["notes.txt"].reason, /filter/);
     assert.deepEqual(world.files(), ["agentq.json", "list", "plain"]);
   },
 );
+
+scenario("a filter that only cleans is applied, and to the job's own files alone", async () => {
+  const world = await night("for name in cat unset; do echo private > new.$name; done");
+  const { dir } = world.ada;
+  commit(dir, "Add a file that was never cleaned", { "old.cat": "private\n" });
+  git(dir, "push", "-q", "origin", "HEAD:main");
+  for (const name of ["cat", "unset"]) {
+    git(dir, "config", `filter.${name}.clean`, "/bin/sed s/private/public/");
+  }
+  git(dir, "config", "filter.cat.smudge", "cat");
+  git(dir, "config", "filter.cat.required", "true");
+  write(dir, ".git/info/attributes", "*.cat filter=cat\n*.unset filter=unset\n");
+  await world.enqueue("a");
+  await world.run();
+  assert.deepEqual(["new.cat", "new.unset", "old.cat"].map(world.show), [
+    "public",
+    "public",
+    "private",
+  ]);
+});
 
 /** The job `own` submits by itself. */
 async function nightWithLfs() {
