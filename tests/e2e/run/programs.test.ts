@@ -115,7 +115,7 @@ scenario(
     const world = await claude(`mkdir .gemini; echo {} > .gemini/settings.json; replay denied`);
     await world.enqueue("one");
     const output = await world.finish(1);
-    assert.match(output, /has changed \.gemini\/settings\.json, from which/);
+    assert.match(output, /changes \.gemini\/settings\.json, from which/);
     assert.deepEqual(world.files(), ["agentq.json", "list"]);
     await world.follow(/agentq .*submit .*/.exec(output)[0]);
     assert.equal(world.show(".gemini/settings.json"), "{}");
