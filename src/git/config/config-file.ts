@@ -146,6 +146,14 @@ export function quoteConfig(text: string): string {
   return `"${text.replace(/["\\]/g, "\\$&").replaceAll("\n", "\\n")}"`;
 }
 
+/** One entry with its section, to be appended to a configuration file. */
+export function configText({ key, value }: ConfigEntry): string {
+  const [section, ...rest] = key.split(".");
+  const name = rest.pop();
+  const subsection = rest.length > 0 ? ` ${quoteConfig(rest.join("."))}` : "";
+  return `[${section}${subsection}]\n\t${name} = ${quoteConfig(value ?? "true")}\n`;
+}
+
 /** Lowercases the section and key of `Section.Sub.Key`. The subsection is case-sensitive and is left unchanged. */
 export function normalizeKey(key: string): string {
   const first = key.indexOf(".");

@@ -8,7 +8,7 @@
  */
 import { join } from "node:path";
 import { type GitConfig, openConfig } from "../../git/config/config.ts";
-import { type ConfigEntry, quoteConfig } from "../../git/config/config-file.ts";
+import type { ConfigEntry } from "../../git/config/config-file.ts";
 import { cleanOnlyFilters } from "../../git/paths/smudge-filter.ts";
 import {
   loginOf,
@@ -112,13 +112,6 @@ export function sourceOf(context: Context): Source {
     ],
     login: loginOf(config, context.remote, whole),
   };
-}
-
-export function configText({ key, value }: ConfigEntry): string {
-  const [section, ...rest] = key.split(".");
-  const name = rest.pop();
-  const subsection = rest.length > 0 ? ` ${quoteConfig(rest.join("."))}` : "";
-  return `[${section}${subsection}]\n\t${name} = ${quoteConfig(value ?? "true")}\n`;
 }
 
 /** A repository of ours, with the settings that it gets in memory. */

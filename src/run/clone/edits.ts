@@ -13,7 +13,6 @@ import { headTree } from "../../git/worktree/status.ts";
 import { listedPaths } from "../../merge/listed-paths.ts";
 import { treePaths } from "../../merge/tree-paths.ts";
 import { hash } from "../../platform/hash.ts";
-import { quietly } from "../../platform/quietly.ts";
 import type { NewEvent, Report } from "../rules/events.ts";
 import type { Job } from "../rules/fold.ts";
 import { inClone } from "./clones.ts";
@@ -103,13 +102,3 @@ export function endOfStart(job: Job, report: Report, start?: Start): NewEvent {
 }
 
 export const endOfCrash = (job: Job): NewEvent => endOfStart(job, { outcome: { kind: "crashed" } });
-
-/** A git command that was killed leaves these. Call it only once the agent's processes have ended. */
-export function removeGitLocks(clone: string): void {
-  const gitDir = join(clone, ".git");
-  quietly(() => {
-    const refs = fs.readdirSync(join(gitDir, "refs"), { recursive: true, encoding: "utf8" });
-    const paths = [...fs.readdirSync(gitDir), ...refs.map((path) => join("refs", path))];
-    for (const path of paths.filter((one) => one.endsWith(".lock"))) fs.rmSync(join(gitDir, path));
-  });
-}

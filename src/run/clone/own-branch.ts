@@ -2,10 +2,10 @@
 import fs from "node:fs";
 import { join } from "node:path";
 import { isAgentqError } from "../../errors.ts";
+import { configText } from "../../git/config/config-file.ts";
 import { setSymbolicRef, updateRef } from "../../git/refs/ref-update.ts";
 import { writingTo } from "../../platform/fs/durable.ts";
 import { inClone, ownBranchOf } from "./clones.ts";
-import { configText } from "../base/source.ts";
 
 const HEADS = "refs/heads/";
 

@@ -6,9 +6,9 @@ import {
   splitReport,
   type TaskStatusDocument,
 } from "../../landing/client/commands/presentation.ts";
+import { keptAfterScrub } from "../../landing/clone/working-copy/scrubbed.ts";
 import { flagsFor, inClone } from "../clone/clones.ts";
 import { onAllowedBranch } from "../clone/own-branch.ts";
-import { keptAfterScrub } from "../clone/scrubbed.ts";
 import { hasOwnCommits, workOutsideHead } from "../clone/stray-work.ts";
 import { type Objection, stopBeforeSubmit, UNCHANGED } from "../rules/stops.ts";
 import { newestTicket } from "../rules/task.ts";

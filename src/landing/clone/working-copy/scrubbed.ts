@@ -1,14 +1,14 @@
-/** Finds the files that a job would lack because `scrub` has taken them out of its commits. */
+/** Finds the files that a task would lack because `scrub` has taken them out of its commits. */
 import { basename, join } from "node:path";
-import { readIndex } from "../../git/index/index-file.ts";
-import { expandTree } from "../../git/index/tree-leaves.ts";
-import { treeOf } from "../../git/objects/commit.ts";
-import type { Repository } from "../../git/repository/repository.ts";
-import { headTree } from "../../git/worktree/status.ts";
-import { collectChanges } from "../../landing/clone/working-copy/changes.ts";
-import { openWorkingCopy } from "../../landing/clone/working-copy/state.ts";
-import { readMoves } from "../../landing/integrate/provenance/moves.ts";
-import { treePaths } from "../../merge/tree-paths.ts";
+import { readIndex } from "../../../git/index/index-file.ts";
+import { expandTree } from "../../../git/index/tree-leaves.ts";
+import { treeOf } from "../../../git/objects/commit.ts";
+import type { Repository } from "../../../git/repository/repository.ts";
+import { headTree } from "../../../git/worktree/status.ts";
+import { collectChanges } from "./changes.ts";
+import { openWorkingCopy } from "./state.ts";
+import { readMoves } from "../../integrate/provenance/moves.ts";
+import { treePaths } from "../../../merge/tree-paths.ts";
 
 /** Those that the agent has neither deleted, ignored nor made harmless, as byte strings. Bytecode does not count. */
 export function keptAfterScrub(clone: Repository): string[] {
