@@ -1,5 +1,6 @@
 /**
- * The CPU seconds that `readList` needs to read or refuse lists of about 28 MB. Each has a process of its own.
+ * The CPU seconds that `readList` needs to read or refuse lists of about 28 MB. Each has a process of its own,
+ * which is stopped after ten. Only lists within the limits should take more than five.
  *
  *   bun bench/list-limits.ts [PART OF A NAME...]
  */

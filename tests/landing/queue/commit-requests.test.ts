@@ -25,6 +25,19 @@ function counted(answer: (oids: readonly Oid[], generations: number) => Map<Oid,
 }
 
 describe("requests for commits", () => {
+  test("concurrent reads of an entry share its decoding", async () => {
+    const genesis = chainCommit([], { kind: "genesis", chain: "queue" }, 0);
+    const { origin, rounds } = counted(() => new Map([[genesis.oid, genesis.content]]));
+    const stored = [];
+    const chains = createChainReader(origin, {
+      get() {},
+      put: (oid) => stored.push(oid),
+      save() {},
+    });
+    await Promise.all([1, 2, 3].map(() => chains.read("queue", [genesis.oid])));
+    assert.deepEqual([rounds.length, stored], [1, [genesis.oid]]);
+  });
+
   test("requests in the same tick are batched if they share an abort signal", async () => {
     const { origin, rounds } = counted((oids) =>
       new Map(oids.map((oid) => [oid, new Uint8Array()]))

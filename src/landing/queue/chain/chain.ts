@@ -98,6 +98,8 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
   const cache = createMemoryCache(CACHE_BYTES);
   const prefetched = createPrefetchCache(RETAINED_BYTES);
   const parsing = new Set<Promise<unknown>>();
+  /** Concurrent walks often need the same entry, and share its decoding. */
+  const storing = new Map<string, Promise<void>>();
   let sendsAncestors = true;
   const request = commitRequests(origin, parsing, (sends) => sendsAncestors = sends);
   const windows = {
@@ -130,6 +132,22 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
     }
   }
 
+  async function decode({ chain, oid }: Wanted, found: Uint8Array): Promise<void> {
+    // The content is copied, because it may be a view of a whole pack.
+    const content = new Uint8Array(found);
+    const entry = decodeEntry(chain, oid, content);
+    parsing.add(entry);
+    cache.set(key(chain, oid), await entry.finally(() => parsing.delete(entry)), content);
+    diskCache?.put(oid, content);
+  }
+
+  function store(one: Wanted, found: Uint8Array): Promise<void> {
+    const id = key(one.chain, one.oid);
+    const stored = storing.get(id) ?? decode(one, found).finally(() => storing.delete(id));
+    storing.set(id, stored);
+    return stored;
+  }
+
   /**
    * Loads uncached entries in one round trip, and prefetches `generations` where the origin supports it. An
    * entry that the origin lacks is an error.
@@ -141,14 +159,6 @@ export function createChainReader(origin: Origin, diskCache?: EntryCache): Chain
     generations = 1,
     ask = request,
   ): Promise<boolean> {
-    // The content is copied, because it may be a view of a whole pack.
-    const store = async ({ chain, oid }: Wanted, found: Uint8Array) => {
-      const content = new Uint8Array(found);
-      const entry = decodeEntry(chain, oid, content);
-      parsing.add(entry);
-      cache.set(key(chain, oid), await entry.finally(() => parsing.delete(entry)), content);
-      diskCache?.put(oid, content);
-    };
     const missing: Wanted[] = [];
     for (const one of wanted) {
       if (cache.touch(key(one.chain, one.oid))) continue;

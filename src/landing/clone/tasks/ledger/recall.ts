@@ -32,6 +32,7 @@ import { type ResultRow, resultRow, type Row, type TicketRow, ticketRow } from "
 const STALE_AFTER = 1000;
 /** Entries that are read together, and must fit into the reader's cache. */
 const PAGE = 250;
+const PAIRS_PER_PAGE = PAGE / 2;
 /** Up to this many results are cheaper to read than to skip. */
 export const NEARBY: number = 3 * CHECKPOINT_EVERY;
 
@@ -170,8 +171,8 @@ async function readOld(
 ): Promise<Pair[]> {
   const sorted = numbers.toSorted((a, b) => b - a);
   const pairs: Pair[] = [];
-  for (let at = 0; at < sorted.length; at += PAGE) {
-    const page = sorted.slice(at, at + PAGE);
+  for (let at = 0; at < sorted.length; at += PAIRS_PER_PAGE) {
+    const page = sorted.slice(at, at + PAIRS_PER_PAGE);
     pairs.push(...await Promise.all(page.map((number) => readPair(view, number, signal))));
   }
   return pairs;
