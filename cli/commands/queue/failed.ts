@@ -65,7 +65,7 @@ export const retry: Run = onQueue(async (backend, context, [name, ...failedIds],
   const options = { note: flags.note as string | undefined };
   const { retried, left } = flags.all === true
     ? await retryAll(backend, name!, options, context.signal)
-    : { retried: await retryNamed(backend, context, name!, failedIds, options), left: [] };
+    : { retried: await retryNamedOrTitled(backend, context, name!, failedIds, options), left: [] };
   for (const { failed, reason } of left) {
     context.progress.line(`${failed} was not retried: ${reason}`);
   }
@@ -74,6 +74,25 @@ export const retry: Run = onQueue(async (backend, context, [name, ...failedIds],
     () => retried.map(shownName).join("\n"),
   );
 });
+
+/** Arguments that are not the names of dead letters may be words of a title. */
+async function retryNamedOrTitled(
+  backend: QueueBackend,
+  context: Context,
+  queue: string,
+  words: readonly string[],
+  options: RetryOptions,
+): Promise<string[]> {
+  try {
+    return await retryNamed(backend, context, queue, words, options);
+  } catch (error) {
+    if (!isAgentqError(error, "message-not-found")) throw error;
+    const { jobWithWords } = await import("./by-title.ts");
+    const id = await jobWithWords(backend, queue, words.join(" "), optionalState(context));
+    if (id === null) throw error;
+    return await retryNamed(backend, context, queue, [id], options);
+  }
+}
 
 /** A single id may also name a job of `agentq run` that was reverted. */
 async function retryNamed(

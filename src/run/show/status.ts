@@ -12,6 +12,7 @@ import { withContext } from "../base/source.ts";
 import { withLanding } from "../base/landing.ts";
 import { recordsOfQueues } from "../base/records.ts";
 import { addTasks, type Entry, latestOf, listJobs } from "./listing.ts";
+import { matchingJobs } from "./matching-jobs.ts";
 import { documentOf, reportsOf } from "./report.ts";
 import type { JobReport, RunDocument } from "../rules/document.ts";
 import { readHistoryIn } from "../list/history.ts";
@@ -56,13 +57,8 @@ export async function addTasksOfTargets(
 }
 
 function named(jobs: readonly JobReport[], name: string): JobReport[] {
-  const tests: ((job: JobReport) => boolean)[] = [
-    ({ id }) => id === name,
-    ({ id }) => id.startsWith(name),
-    ({ title }) => title?.toLowerCase().includes(name.toLowerCase()) === true,
-  ];
-  const found = tests.map((test) => jobs.filter(test)).find(({ length }) => length > 0);
-  if (found) return found;
+  const found = matchingJobs(jobs, name, { byPrefix: true });
+  if (found.length > 0) return found;
   throw new AgentqError("message-not-found", `there is no job ${quoted(name)}`, {
     hint: "Leave out the id to list all jobs.",
   });

@@ -25,7 +25,7 @@ export const FAILED_SPECS: readonly CommandSpec[] = [
   {
     path: ["queue", "failed", "retry"],
     summary: "Return dead letters to the queue and reset their attempts",
-    arguments: [NAME, LETTERS],
+    arguments: [NAME, { ...LETTERS, description: "dead letters, or words of one job's title" }],
     flags: [...COMMON, ALL("retry every dead letter of the queue"), {
       name: "note",
       kind: "text",
