@@ -2,9 +2,11 @@
 import { isAgentqError } from "../../../src/errors.ts";
 import type { QueueBackend } from "../../../src/queuefs/contract.ts";
 import { openBackend } from "../../../src/queuefs/open.ts";
-import { defaultStores } from "../../../src/run/base/stores.ts";
+import { quoted } from "../../../src/queuefs/names.ts";
+import { machineStore } from "../../../src/run/base/stores.ts";
 import type { Flags } from "../../args/spec.ts";
 import type { Context } from "../../context.ts";
+import { hasProject, visibleStores } from "./choose-store.ts";
 import { withBackend } from "./common.ts";
 
 /** Has only the calls that list and count. `holderOf` gives the backend in which a queue's name is found. */
@@ -23,7 +25,7 @@ export function withListing(
   return withBackend(context, flags, async (backend) => {
     const stores = flags.backend === undefined ? await openStores(context, backend) : [];
     const alone = { ...backend, holderOf: () => backend };
-    await work(stores.length > 1 ? await joined(stores) : alone, backend);
+    await work(stores.length > 1 ? await joined(context, stores) : alone, backend);
     return 0;
   }, { queue });
 }
@@ -31,7 +33,7 @@ export function withListing(
 /** A store needs no closing. */
 async function openStores(context: Context, opened: QueueBackend): Promise<QueueBackend[]> {
   const stores: QueueBackend[] = [];
-  for (const root of defaultStores(context)) {
+  for (const root of visibleStores(context)) {
     const address = `store:${root}`;
     try {
       const { signal } = context;
@@ -43,16 +45,26 @@ async function openStores(context: Context, opened: QueueBackend): Promise<Queue
   return stores;
 }
 
-/** A queue hides those with its name in later stores. */
-async function joined(stores: readonly QueueBackend[]): Promise<Listing> {
+/** A queue hides those with its name in later stores. A caller without a project sees no name that several projects have. */
+async function joined(context: Context, stores: readonly QueueBackend[]): Promise<Listing> {
   const holders = new Map<string, QueueBackend>();
   const left: string[] = [];
+  const unclear = new Set<string>();
+  const isOfOtherProject = ({ label }: QueueBackend): boolean =>
+    label !== `store:${machineStore(context)}` && !hasProject(context);
   for (const store of stores) {
     const removed = await store.failed.left?.() ?? [];
     left.push(...removed.filter((queue) => !holders.has(queue)));
     for (const queue of [...await store.list(), ...removed]) {
-      if (!holders.has(queue)) holders.set(queue, store);
+      const first = holders.get(queue);
+      if (first === undefined) holders.set(queue, store);
+      else if (isOfOtherProject(first)) unclear.add(queue);
     }
+  }
+  for (const queue of unclear) {
+    context.progress.warn(
+      `${quoted(queue)} is left out, because several projects have it. Name one with --repo DIR.`,
+    );
   }
   const holderOf = (queue: string): QueueBackend => holders.get(queue) ?? stores[0]!;
   /** Asks each store once, and keeps its answers about the queues that it holds. */
@@ -61,7 +73,7 @@ async function joined(stores: readonly QueueBackend[]): Promise<Listing> {
   ): Promise<Map<string, T>> {
     const all: [string, T][] = [];
     for (const store of stores) {
-      const held = (queue: string): boolean => holderOf(queue) === store;
+      const held = (queue: string): boolean => holderOf(queue) === store && !unclear.has(queue);
       all.push(...[...await ask(store, held)].filter(([queue]) => held(queue)));
     }
     return new Map(all.sort(([a], [b]) => a < b ? -1 : 1));
@@ -79,7 +91,7 @@ async function joined(stores: readonly QueueBackend[]): Promise<Listing> {
       list: (queue, limit) => holderOf(queue).failed.list(queue, limit),
       counts: async (queues) =>
         (await Promise.all(queues.map((queue) => holderOf(queue).failed.counts([queue])))).flat(),
-      left: async () => left,
+      left: async () => left.filter((queue) => !unclear.has(queue)),
     },
   };
 }

@@ -73,7 +73,7 @@ export const enqueue: Run = onQueue(async (backend, context, [name, given], flag
   } else if (context.json) {
     printLines(context, ids.map((id) => ({ schema: "agentq.queue-enqueue/1", queue: name, id })));
   } else context.print(null, () => ids.join("\n"));
-});
+}, { recordsUrl: true });
 
 const CHECKBOX = /^\s*(?:[-*+]|\d+[.)])\s+\[[\sxX]\](?!\()/;
 const decoder = new TextDecoder();
@@ -213,7 +213,7 @@ export const cancel: Run = onQueue(async (backend, context, [name, id], flags) =
     context.progress.remedy("If the newer one should run, enqueue it again.");
   }
   context.print({ schema: "agentq.queue-cancel/1", queue: name, id, removed }, () => id!);
-});
+}, { recordsUrl: true });
 
 function delayOf(flags: Flags): number {
   const delayMs = milliseconds(flags, "delay") ?? 0;

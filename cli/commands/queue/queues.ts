@@ -42,7 +42,7 @@ export const create: Run = (context, [name], flags) =>
       () => created ? `created ${name}` : `${name} already exists`,
     );
     return 0;
-  }, { create: true, queue: name });
+  }, { create: true, queue: name, recordsUrl: true });
 
 export const ls: Run = (context, [prefix], flags) =>
   withListing(context, flags, prefix, async (listing) => {

@@ -7,6 +7,7 @@ import { createClient } from "../../landing/client/commands/mod.ts";
 import type { TaskStatusDocument } from "../../landing/client/commands/presentation.ts";
 import { sourceOf, type UseClient, withContext } from "./source.ts";
 import type { Target } from "./records.ts";
+import { projectAt, sameProjects } from "./stores.ts";
 
 export interface Landing {
   readonly use: UseClient;
@@ -24,12 +25,15 @@ export async function withLanding<T>(
   { url, ...queue }: Partial<Target>,
   work: (landing: Landing, context: Context) => Promise<T>,
 ): Promise<T> {
-  // The caller's remote may have a password, which no record stores.
-  const callers = await withContext(settings, (context) => attempt(() => sourceOf(context).url));
+  // The caller's remote may have a password, which no record stores, or may be the project's new URL.
+  const callers = await withContext(
+    settings,
+    (context) => attempt(() => sameProjects(context, projectAt(sourceOf(context).url))),
+  );
   const options = {
     ...settings,
     ...queue,
-    ...url !== undefined && url !== callers && { remote: url },
+    ...url !== undefined && !callers?.includes(projectAt(url)) && { remote: url },
   };
   const opener = repositoryOpener(settings.repo);
   return await withContext(options, (context) =>

@@ -43,8 +43,8 @@ test("a project's queue is found from all its clones, and from no other", () => 
   assert.match(sh("b", "agentq queue size q", 2), /Looked in store:.* and store:.*--backend/);
   assert.equal(sh("b", "agentq queue create q; agentq queue size q"), "created q\n0");
   sh("b", "agentq queue rm q");
-  const [flag] = /--backend 'store:.*?'/.exec(sh(".", "agentq queue size q", 2));
-  assert.equal(sh(".", `agentq queue size q ${flag}`), "1");
+  const [flag] = /--backend 'store:.*?'/.exec(sh("b", "agentq queue size q", 2));
+  assert.equal(sh("b", `agentq queue size q ${flag}`), "1");
   const [, create] = /`(agentq queue create .*?)`/.exec(
     sh(".", "agentq queue size new --repo a", 2),
   );
@@ -69,6 +69,92 @@ test("a queue of the machine opens from a clone, and is listed with the project'
   sh("a", /`(agentq queue create .*?)`/.exec(sh("a", "agentq queue wait own,old", 2))[1]);
   sh("a", "agentq queue wait own,old");
   assert.equal(sh("a", "agentq queue ls; agentq queue failed ls"), "old\nown");
+});
+
+test("cron and a clone share a queue, whichever has created it", () => {
+  const sh = machine();
+  for (const [queue, ...order] of [["clone", "a", "."], ["cron", ".", "a"]]) {
+    for (const folder of order) {
+      sh(folder, `agentq queue create ${queue}; agentq queue enqueue ${queue} x`);
+    }
+    assert.equal(sh("a", `agentq queue size ${queue}`), "2");
+  }
+  assert.match(
+    sh(".", "agentq queue wait clone --timeout 0 2>&1 || echo waits"),
+    /2 pending[^]*waits/,
+  );
+  assert.match(sh(".", "agentq queue metrics"), /"clone","pending":2.*\n.*"cron","pending":2/);
+});
+
+test("cron must choose among projects whose queues have one name", () => {
+  const sh = machine();
+  for (const folder of ["a", "b"]) sh(folder, "agentq queue create q; agentq queue create t/sub");
+  sh("b", "agentq queue create only");
+  for (const command of ["create q", "enqueue q x", "wait q", "metrics q", "rm t"]) {
+    assert.match(sh(".", `agentq queue ${command}`, 64), /several projects have a queue/);
+  }
+  assert.match(
+    sh(".", "agentq queue ls 2>&1"),
+    /"q" is left out.*\n.*"t\/sub" is left out.*\nonly$/,
+  );
+  sh(".", "agentq queue enqueue q x --repo a; agentq queue enqueue q x --remote a.git");
+  const flags = sh(".", "agentq queue size q", 64).match(/--backend 'store:.*?'/g);
+  assert.deepEqual(flags.map((flag) => sh(".", `agentq queue size q ${flag}`)).sort(), ["0", "2"]);
+
+  // Version 0.20 gave cron a queue of its own, which may have its own workers.
+  sh(".", `agentq queue create only --backend "store:$W/.local/state/agentq/store"`);
+  assert.match(sh(".", "agentq queue enqueue only x 2>&1"), /uses the machine's queue/);
+  assert.equal(sh("b", "agentq queue size only"), "0");
+});
+
+const answer = (question, which) => new RegExp(`${which} project, .*?: (.*)`).exec(question)[1];
+
+for (const creator of ["a", "."]) {
+  test(`a cancelled job stays out after the URL is respelled, in a queue made in ${creator}`, () => {
+    const sh = machine();
+    const night = `printf 'Add\\nDrop\\n' | agentq run night --from - -- sh -c 'touch $(head -1)'`;
+    sh(creator, "agentq queue create night");
+    sh("a", `${night.replace("--from", "--max-runs 1 --from")} || true`);
+    const { id } = JSON.parse(sh("a", "agentq queue peek night"));
+    sh("a", `agentq queue cancel night ${id}; git worktree add -q ../tree -b topic`);
+    sh("a", `ln -s a.git ../new.git; git remote set-url origin "$W/new.git"`);
+    const question = sh("tree", night, 64);
+    assert.match(question, /belongs to .*a\.git, but .* now .*new\.git/);
+    sh("tree", answer(question, "The same"));
+    sh(".", "git clone -q new.git fresh");
+    for (const folder of ["a", "fresh"]) assert.match(sh(folder, night, 1), /cancelled/);
+    assert.equal(sh("a.git", "git ls-tree --name-only main"), "Add");
+  });
+}
+
+test("a reverted job is sent back by its title, after the origin has moved", () => {
+  const sh = machine();
+  sh("a", "agentq queue create q; agentq queue enqueue q --id a 'Add a header'");
+  sh("a", "agentq run q --until-empty -- touch header; agentq revert --key a");
+  sh("a", `mv ../a.git ../new.git; git remote set-url origin "$W/new.git"`);
+  sh("a", answer(sh("a", "agentq run q --status", 64), "The same"));
+  assert.equal(sh("a", "agentq queue failed retry q header"), "a");
+  sh("a", "agentq run q --until-empty -- touch again");
+  assert.equal(sh("new.git", "git ls-tree --name-only main"), "again");
+});
+
+test("a copied clone that serves another project takes none of the first one's jobs", () => {
+  const sh = machine();
+  sh("a", "agentq queue create q; agentq queue enqueue q one; agentq queue create unused");
+  sh(".", `cp -R a copy; git -C copy remote set-url origin "$W/b.git"`);
+  assert.equal(sh("copy", "agentq queue create unused"), "created unused");
+  sh("copy", answer(sh("copy", "agentq queue work q --until-empty -- true", 64), "Another"));
+  assert.deepEqual(["copy", "b", "a"].map((at) => sh(at, "agentq queue size q")), ["0", "0", "1"]);
+});
+
+test("commands that only read record nothing in the clone", () => {
+  const sh = machine();
+  sh(".", "agentq queue create q --remote a.git");
+  const files = () => sh(".", "find a .local | sort");
+  const before = files();
+  sh("a", "for c in ls size status peek messages metrics wait; do agentq queue $c q; done");
+  sh("a", "agentq run q --status");
+  assert.equal(files(), before);
 });
 
 test("a handler finds its worker's queues in any directory", () => {
@@ -123,4 +209,25 @@ test("a checkout's settings are demanded of its own origin only", () => {
   assert.match(sh("a", night("$W/alias.git"), 64), /lacks the agentq.json/);
   sh("a", night("$W/b.git"));
   assert.equal(sh("b.git", "git ls-tree --name-only main"), "new");
+});
+
+test("a retry takes words of one job's title, and no part of an id", () => {
+  const sh = machine();
+  sh(
+    "a",
+    `agentq queue create q
+    agentq queue enqueue q --id issue-12 'Add the Header'; agentq queue enqueue q --id issue-13 'Add a footer'
+    agentq queue work q --until-empty --max-attempts 1 -- false || true`,
+  );
+  const retry = (words, status = 0) => sh("a", `agentq queue failed retry q ${words}`, status);
+  assert.match(retry("add", 64), /issue-12 "Add the Header", issue-13 "Add a footer"/);
+  for (const words of ["issue-1", "''", "issue-12 typo"]) {
+    assert.match(retry(words, 2), /no dead letter/);
+  }
+  assert.equal(sh("a", "agentq queue size q"), "0");
+  assert.equal(retry("the header --note Again"), "issue-12");
+  assert.match(sh("a", "agentq queue peek q"), /Header.*Again/);
+  retry("add", 64);
+  assert.match(retry("issue-1", 2), /no dead letter "issue-1"/);
+  assert.equal(sh("a", "agentq queue size q"), "1");
 });
