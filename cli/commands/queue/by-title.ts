@@ -3,9 +3,10 @@ import { AgentqError } from "../../../src/errors.ts";
 import type { QueueBackend } from "../../../src/queuefs/contract.ts";
 import { quoted } from "../../../src/queuefs/names.ts";
 import { recordsOfQueues } from "../../../src/run/base/records.ts";
-import { latestOf, listJobs } from "../../../src/run/show/listing.ts";
+import { type Entry, latestOf, listJobs } from "../../../src/run/show/listing.ts";
 import { matchingJobs } from "../../../src/run/show/matching-jobs.ts";
 import { reportsOf } from "../../../src/run/show/report.ts";
+import { partsOf } from "../../../src/run/base/wording.ts";
 
 const MAX_LISTED = 20;
 
@@ -21,7 +22,11 @@ export async function jobWithWords(
 ): Promise<string | null> {
   if (words.trim() === "") return null;
   const records = state === undefined ? [] : recordsOfQueues(state, backend, [queue]);
-  const jobs = reportsOf(latestOf(await listJobs({ backend, queues: [queue] }, records)));
+  const entries = latestOf(await listJobs({ backend, queues: [queue] }, records));
+  // The message of a plain worker has no title.
+  const isJob = ({ record, data = null }: Entry): boolean =>
+    record !== undefined || partsOf({ data }).item !== null;
+  const jobs = reportsOf(entries.filter(isJob));
   // A repeated retry of issue-1 must not reach issue-12.
   const found = matchingJobs(jobs, words, { byPrefix: false });
   const titles = new Map(found.map(({ failed, id, title }) => [failed ?? id, title]));

@@ -296,6 +296,11 @@ projectStory(
       `A stray\rreturn\r\n\r\n- [ ] New\r\n${fenced}${moved} - [ ] Edited\r\n   New detail`,
     );
 
+    // Its owner has opened it again.
+    save("- [x] Moved [ ]\n");
+    await ada(run);
+    await expectTicks(moved.replaceAll("[+]", "[ ]"));
+
     const section = "### First\n\n- [+] One\n- [+] Two\n";
     save(section);
     await ada(`${run} --job-heading 3`);

@@ -57,7 +57,7 @@ scenario("all branches share one cache, and a branch's own goes once it is idle"
     assert.equal(new Set(caches()).size, 2);
     age(world, 2);
     await world.run();
-    assert.deepEqual(caches(), [shared, shared]);
+    assert.deepEqual(caches(), [shared]);
     assert.deepEqual(stored(world, /cache-/), []);
   });
 });

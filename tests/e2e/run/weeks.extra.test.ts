@@ -115,11 +115,13 @@ async function play(seed: number, story: string[]): Promise<void> {
       byGit(() => next);
       Object.assign(project, { branch: next, jobs: [] });
     },
-    /** A new heading makes new jobs, but a reverted one stays out. */
+    /** A new heading makes new jobs, but those that were cancelled or reverted stay out. */
     rename() {
       project.week++;
       for (const item of project.items) item.id = idOf(item);
-      if (seed % 2 === 0) { for (const why of ["cancelled", "reopened"]) forget(why); }
+      for (const item of project.items) {
+        if (seed % 2 === 0 && linesOf(project, item).length > 0) item.out.clear();
+      }
       project.jobs = [];
     },
     discard() {

@@ -3,9 +3,9 @@ import fs from "node:fs";
 import { homedir } from "node:os";
 import { join } from "node:path";
 import { parse } from "smol-toml";
-import { AgentqError, attempt } from "../../errors.ts";
-import { shellWord } from "../../platform/process/shell-word.ts";
-import type { Env } from "../../secrets/variables.ts";
+import { AgentqError, attempt } from "../../../errors.ts";
+import { shellWord } from "../../../platform/process/shell-word.ts";
+import type { Env } from "../../../secrets/variables.ts";
 
 const SYSTEM_CONFIG = "/etc/codex/config.toml";
 const PROJECT_CONFIG = ".codex/config.toml";
