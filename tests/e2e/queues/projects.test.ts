@@ -217,11 +217,13 @@ test("a retry takes words of one job's title, and no part of an id", () => {
     "a",
     `agentq queue create q
     agentq queue enqueue q --id issue-12 'Add the Header'; agentq queue enqueue q --id issue-13 'Add a footer'
+    agentq run q --until-empty --max-attempts 1 -- false || true
+    agentq queue enqueue q --id plain 'Add a logo'
     agentq queue work q --until-empty --max-attempts 1 -- false || true`,
   );
   const retry = (words, status = 0) => sh("a", `agentq queue failed retry q ${words}`, status);
   assert.match(retry("add", 64), /issue-12 "Add the Header", issue-13 "Add a footer"/);
-  for (const words of ["issue-1", "''", "issue-12 typo"]) {
+  for (const words of ["issue-1", "''", "issue-12 typo", "logo"]) {
     assert.match(retry(words, 2), /no dead letter/);
   }
   assert.equal(sh("a", "agentq queue size q"), "0");

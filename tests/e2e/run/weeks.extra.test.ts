@@ -109,7 +109,11 @@ async function play(seed: number, story: string[]): Promise<void> {
     reword: () => void pick(project.items).version++,
     move: () => void project.items.reverse(),
     machine: () => void (machine = 1 - machine, project.jobs = []),
-    project: () => void (project = pick(projects), project.jobs = []),
+    project() {
+      project = pick(projects);
+      project.jobs = [];
+      while (project.items.length < 3) add();
+    },
     branch() {
       const next = project.branch === "main" ? `review-${story.length}` : "main";
       byGit(() => next);
@@ -144,7 +148,7 @@ async function play(seed: number, story: string[]): Promise<void> {
       const isAmbiguous = projects.every(({ usedOn }) => usedOn.has(machine));
       const text = `Spec: ${project.name} ${name} 0 works`;
       const line = `cd ${tempDir()} && agentq queue enqueue week "${text}" --id ${name}`;
-      const { status } = await command(line, 1, 2);
+      const { status } = await command(line, 64);
       assert.equal(status !== 0, isAmbiguous, line);
       if (!isAmbiguous) project.byHand.push({ name, machine });
     },
