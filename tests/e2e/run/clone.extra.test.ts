@@ -81,9 +81,8 @@ scenario("a job's LFS content reaches a server", async () => {
   const world = await nightWithLfs();
   await withServer(world.origin, async (url, stored) => {
     git(world.ada.dir, "remote", "set-url", "origin", url);
-    // Another URL has other queues.
-    await world.follow("agentq queue create night");
-    for (const id of ["plain", "own"]) await world.enqueue(id);
+    const { stderr } = await world.follow("agentq queue size night");
+    await world.follow(/which keeps its jobs: (.*)/.exec(stderr)[1]);
     await world.run(0, "--max-attempts", "1");
     assert.deepEqual([...stored.values()].map(String).sort(), ["own", "plain"]);
   });
