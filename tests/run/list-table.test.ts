@@ -72,7 +72,6 @@ const ROWS = {
   "awaits approval, as the run does": [[task("approval", "approval"), { waits: true }], "adopt"],
   "was cancelled": [[letter("dismissed")], "skip dismissed"],
   "was cancelled on another machine": [[ended("cancelled"), message()], "hold dismissed"],
-  "was cancelled under another heading": [[{ wasCancelled: true }], "hold dismissed"],
   "was declined": [[ended(undefined)], "skip removed"],
   "was set aside, and is back": [[ended("setAside")], "adopt"],
   "was replaced by hand": [[letter("dismissed"), message({ isByHand: true })], "continue"],

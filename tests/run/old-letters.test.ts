@@ -1,8 +1,9 @@
 /** The dead letters and endings of 0.20 have only a sentence. */
 import assert from "node:assert/strict";
 import { test } from "node:test";
-import { asJobLetter } from "../../src/run/base/letters.ts";
+import { asJobLetter, kindToStore } from "../../src/run/base/letters.ts";
 import { withKindOfEnding } from "../../src/migrations/letters.ts";
+import { CANCELLED } from "../../src/run/rules/letters.ts";
 
 const UNDONE = "it has landed, but is no longer on the branch";
 const FOLLOWS = "this job comes after p, which is blocked. A retry of p brings this job back";
@@ -36,4 +37,10 @@ test("a record's ending gets its parent, and the kind of a reverted job", () => 
   assert.equal(read("follows", FOLLOWS).parent, "p");
   assert.equal(read("dismissed", UNDONE).kind, "reverted");
   assert.equal(read("dismissed", "it was cancelled").kind, "dismissed");
+});
+
+test("a letter that keeps a job out stays as an older host knows it", () => {
+  assert.equal(kindToStore(CANCELLED, "dismissed"), undefined);
+  assert.equal(kindToStore(UNDONE, "reverted"), undefined);
+  assert.equal(kindToStore("reworded", "dismissed"), "dismissed");
 });

@@ -23,12 +23,12 @@ export async function jobWithWords(
   if (words.trim() === "") return null;
   const records = state === undefined ? [] : recordsOfQueues(state, backend, [queue]);
   const entries = latestOf(await listJobs({ backend, queues: [queue] }, records));
-  // The message of a plain worker has no title.
-  const isJob = ({ record, data = null }: Entry): boolean =>
-    record !== undefined || partsOf({ data }).item !== null;
+  // The message of a plain worker has no title, and a cancelled job returns only by its id.
+  const isJob = ({ record, data = null, letter }: Entry): boolean =>
+    (record !== undefined || partsOf({ data }).item !== null) && letter?.kind !== "dismissed";
   const jobs = reportsOf(entries.filter(isJob));
   // A repeated retry of issue-1 must not reach issue-12.
-  const found = matchingJobs(jobs, words, { byPrefix: false });
+  const found = matchingJobs(jobs, words, { isWhole: true });
   const titles = new Map(found.map(({ failed, id, title }) => [failed ?? id, title]));
   if (titles.size <= 1) return [...titles.keys()][0] ?? null;
   const listed = [...titles].slice(0, MAX_LISTED).map(([id, title]) =>

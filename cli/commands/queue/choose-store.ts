@@ -31,13 +31,22 @@ export const visibleStores = (context: Context): string[] =>
     ? defaultStores(context)
     : [machineStore(context), ...allProjectStores(context)];
 
-/** @throws `usage` */
-export async function chooseStore(context: Context, queues: readonly string[]): Promise<string> {
+/**
+ * @param isOwnOnly the command creates or deletes, so a caller without a project means a queue of the machine
+ * @throws `usage`
+ */
+export async function chooseStore(
+  context: Context,
+  queues: readonly string[],
+  isOwnOnly: boolean,
+): Promise<string> {
   if (queues.length === 0) {
     const stores = visibleStores(context);
     return stores.find((root) => existsSync(root)) ?? stores[0]!;
   }
-  if (!hasProject(context)) return await chooseAmongAll(context, queues);
+  if (!hasProject(context)) {
+    return isOwnOnly ? machineStore(context) : await chooseAmongAll(context, queues);
+  }
   for (const url of formerUrls(context)) {
     const former = storeOf(context, projectAt(url));
     const stores = defaultStores(context);
@@ -50,7 +59,7 @@ export async function chooseStore(context: Context, queues: readonly string[]): 
   return await defaultStore(context, queues);
 }
 
-/** Whether the queues, or those below them, have a message, a dead letter or the record of a job. */
+/** Whether the queues, or those below them, have a message or a dead letter. */
 async function hasJobs(
   context: Context,
   root: string,
@@ -58,10 +67,8 @@ async function hasJobs(
 ): Promise<boolean> {
   const store = await openBackend(`store:${root}`, { signal: context.signal });
   const names = (await store.list()).filter((name) => queues.some((one) => isInTree(name, one)));
-  const { recordsOfQueues } = await import("../../../src/run/base/records.ts");
   return !await store.complete(names) ||
-    (await store.failed.counts(names)).some((count) => count > 0) ||
-    recordsOfQueues(context.stateDirectory, store, names).length > 0;
+    (await store.failed.counts(names)).some((count) => count > 0);
 }
 
 async function chooseAmongAll(context: Context, queues: readonly string[]): Promise<string> {
@@ -70,16 +77,10 @@ async function chooseAmongAll(context: Context, queues: readonly string[]): Prom
   if (stores.length === 1) return machine;
   const [first = machine, ...others] = await holdersOf(stores, queues, context.signal);
   if (others.length === 0) return first;
-  const name = quoted(queues.join(","));
-  if (first !== machine) {
-    const choices = [first, ...others].map((root) => `--backend ${shellWord(`store:${root}`)}`);
-    throw new AgentqError("usage", `several projects have a queue ${name}`, {
-      hint: `Run this in the project's clone, or add --repo DIR, or add ${choices.join(" or ")}.`,
-      details: { queue: queues[0]! },
-    });
-  }
-  context.progress.warn(
-    `this uses the machine's queue ${name}. A project has its own, and its workers read only that. To use it, add --repo DIR.`,
-  );
-  return machine;
+  const choices = [first, ...others].map((root) => `--backend ${shellWord(`store:${root}`)}`);
+  const owners = first === machine ? "this machine and a project each" : "several projects";
+  throw new AgentqError("usage", `${owners} have a queue ${quoted(queues.join(","))}`, {
+    hint: `Run this in the project's clone, or add --repo DIR, or add ${choices.join(" or ")}.`,
+    details: { queue: queues[0]! },
+  });
 }

@@ -127,7 +127,7 @@ async function retryAll(
   const ids = new Set<string>();
   const letters = (await backend.failed.list(queue)).map(asJobLetter);
   for (const { failedId, id, data, kind } of letters) {
-    if (keepsOut(kind) || kind === "not-needed") continue;
+    if (keepsOut(kind) || kind === "not-needed" || kind === "returned") continue;
     if (data === null) left.push({ failed: failedId, reason: "its payload can't be read" });
     else if (ids.has(id)) {
       left.push({

@@ -29,7 +29,7 @@ import { shortId } from "./short-id.ts";
 import { withPayloadWarnings } from "./unreadable.ts";
 import { MAX_DELAY_MS } from "../../../src/queuefs/arguments.ts";
 import { packReason } from "../../../src/queuefs/letter-kind.ts";
-import { asJobLetter } from "../../../src/run/base/letters.ts";
+import { asJobLetter, kindToStore } from "../../../src/run/base/letters.ts";
 
 type Run = CommandModule["run"];
 
@@ -174,7 +174,7 @@ export const cancel: Run = onQueue(async (backend, context, [name, id], flags) =
   if (letter) before = await backend.failed.retry(name!, [letter.failedId]).then(ofId);
   const running = flags.running === true || Boolean(letter);
   // Without this dead letter, the job's list would add it again.
-  const reason = packReason(CANCELLED, { kind: "dismissed" });
+  const reason = packReason(CANCELLED, { kind: kindToStore(CANCELLED, "dismissed") });
   const options = before.some((one) => partsOf(one).item !== null) ? { reason } : {};
   // The waiting message goes first, because it would start as soon as the running one is gone.
   if (await backend.cancel(name!, id!, options)) removed.push("pending");

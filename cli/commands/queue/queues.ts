@@ -64,7 +64,7 @@ export const rm: Run = (context, [name], flags) =>
       () => removed.map(shownName).join("\n"),
     );
     return 0;
-  }, { queue: name });
+  }, { queue: name, deletes: true });
 
 export const clear: Run = onQueue(async (backend, context, [name]) => {
   const cleared = await backend.clear(name!);
@@ -72,7 +72,7 @@ export const clear: Run = onQueue(async (backend, context, [name]) => {
     { schema: "agentq.queue-clear/1", queue: name, cleared },
     () => String(cleared),
   );
-});
+}, { deletes: true });
 
 export const size: Run = onQueue(async (backend, context, [name]) => {
   const { pending } = await backend.status(name!);

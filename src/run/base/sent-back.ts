@@ -1,6 +1,6 @@
-/** A job whose landing was undone can be sent back to its agent. */
+/** A job whose landing was reverted can be sent back to its agent. */
 import fs from "node:fs";
-import { hasLanded, type Task } from "../rules/task.ts";
+import type { Task } from "../rules/task.ts";
 import { logPathOf } from "./logs.ts";
 import type { JobRecord } from "./records.ts";
 
@@ -9,6 +9,6 @@ export function canBeSentBack(
   task: Task | null | undefined,
   record: JobRecord | undefined,
 ): boolean {
-  if (!task?.landed || hasLanded(task)) return false;
-  return record !== undefined && fs.existsSync(logPathOf(record, "txt"));
+  return task?.state === "reverted" && record !== undefined &&
+    fs.existsSync(logPathOf(record, "txt"));
 }

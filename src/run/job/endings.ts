@@ -12,6 +12,7 @@ import { isDeadLetter } from "../rules/view.ts";
 import type { Delivery } from "./delivery.ts";
 import { noteRefusal } from "./refusal.ts";
 import { withdraw } from "../clone/withdrawal.ts";
+import { kindToStore } from "../base/letters.ts";
 
 async function leftOutOf({ record, place }: Delivery, task: Task): Promise<string[]> {
   const { clone, work } = record.job;
@@ -61,9 +62,11 @@ export async function close(delivery: Delivery, closing: Closing): Promise<Error
   const next = ending.command === null ? "" : `\nNext, run: ${ending.command}`;
   const kind = asLetterKind(ending.kind);
   const isFailure = ["failed", "blocked", "no-change"].includes(kind);
-  const error = withKind(
-    new (isFailure ? PermanentFailure : Dismissal)(prefix + ending.reason + next),
-    { kind, parent: ending.parent, commit: kind === "not-needed" ? job.tip! : undefined },
-  );
+  const reason = prefix + ending.reason + next;
+  const error = withKind(new (isFailure ? PermanentFailure : Dismissal)(reason), {
+    kind: kindToStore(reason, kind),
+    parent: ending.parent,
+    commit: kind === "not-needed" ? job.tip! : undefined,
+  });
   return publicReason === undefined ? error : withSummary(error, prefix + publicReason);
 }

@@ -31,7 +31,7 @@ export const BLOCKED = "the agent is blocked";
 export const CHANGED =
   "its text has changed since its agent worked on it. A retry runs the new text";
 export const RETURNED =
-  "it has landed, left its list and returned. Close or tick it, or a retry runs it again";
+  "it has landed, was closed or ticked, and is open again. Close or tick it, or a retry runs it again";
 export const CANCELLED = "it was cancelled";
 export const UNDONE = "it has landed, but is no longer on the branch";
 

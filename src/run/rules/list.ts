@@ -28,10 +28,8 @@ export interface ItemFacts {
   readonly task: Task & { readonly isSame: boolean } | null;
   /** What the branch's history has under its id. */
   readonly landing: { readonly isUndone: boolean; readonly isSame: boolean } | null;
-  /** It has left its list since that landing. */
+  /** It was ticked or closed since that landing. */
   readonly hasReturned: boolean;
-  /** A job with its title was cancelled under another heading, and none has landed. */
-  readonly wasCancelled: boolean;
   /** This machine has what `queue failed retry` needs to send a reverted job back. */
   readonly canBeSentBack: boolean;
   /** The run waits for approvals, and no record says that the task lacks some of the job's work. */
@@ -77,9 +75,7 @@ function byItsWork(facts: ItemFacts): Verdict | null {
     return task.needs === "approval" && !waits ? { do: "skip", kind: "approval" } : { do: "adopt" };
   }
   if (why === "reworded") return { do: message === null ? "add" : "continue" };
-  if (why !== null || task === null && facts.wasCancelled) {
-    return { do: "hold", kind: "dismissed", reason: CANCELLED };
-  }
+  if (why !== null) return { do: "hold", kind: "dismissed", reason: CANCELLED };
   if (task !== null && task.landed === null && !hasLanded(task)) {
     return { do: "skip", kind: "removed", reason: `its task is ${task.state}` };
   }

@@ -1,15 +1,22 @@
 import type { JobReport } from "../rules/document.ts";
 
-/** The jobs with this id, or else those whose id begins so, or else those whose title has these words. */
+const wordsOf = (text: string): string =>
+  ` ${text.toLowerCase().match(/[\p{L}\p{N}]+(?:[-._/][\p{L}\p{N}]+)*/gu)?.join(" ") ?? text} `;
+
+/**
+ * The jobs with this id, or else those whose id begins so, or else those whose title has these words.
+ * @param isWhole a part of an id or of a word does not match
+ */
 export function matchingJobs(
   jobs: readonly JobReport[],
   name: string,
-  { byPrefix }: { readonly byPrefix: boolean },
+  { isWhole }: { readonly isWhole: boolean },
 ): JobReport[] {
+  const plain = isWhole ? wordsOf : (text: string): string => text.toLowerCase();
   const tests: ((job: JobReport) => boolean)[] = [
     ({ id }) => id === name,
-    ({ id }) => byPrefix && id.startsWith(name),
-    ({ title }) => title?.toLowerCase().includes(name.toLowerCase()) === true,
+    ({ id }) => !isWhole && id.startsWith(name),
+    ({ title }) => title !== null && plain(title).includes(plain(name)),
   ];
   return tests.map((test) => jobs.filter(test)).find(({ length }) => length > 0) ?? [];
 }

@@ -49,15 +49,15 @@ export async function addTasksOfTargets(
         await addTasks(landing, some, Math.max(since, Date.now() - 2 * KEPT_MS));
         const landed = some.filter(({ task }) => task?.landed);
         if (landed.length === 0) return;
-        const { withPresence } = await readHistoryIn(context, landed[0]!.task!.branch);
-        for (const entry of landed) entry.task = withPresence(entry.task!);
+        const { withReverts } = await readHistoryIn(context, landed[0]!.task!.branch);
+        for (const entry of landed) entry.task = withReverts(entry.task!);
       },
     ).catch(() => settings.signal?.throwIfAborted());
   }
 }
 
 function named(jobs: readonly JobReport[], name: string): JobReport[] {
-  const found = matchingJobs(jobs, name, { byPrefix: true });
+  const found = matchingJobs(jobs, name, { isWhole: false });
   if (found.length > 0) return found;
   throw new AgentqError("message-not-found", `there is no job ${quoted(name)}`, {
     hint: "Leave out the id to list all jobs.",

@@ -73,10 +73,9 @@ test("a queue of the machine opens from a clone, and is listed with the project'
 
 test("cron and a clone share a queue, whichever has created it", () => {
   const sh = machine();
-  for (const [queue, ...order] of [["clone", "a", "."], ["cron", ".", "a"]]) {
-    for (const folder of order) {
-      sh(folder, `agentq queue create ${queue}; agentq queue enqueue ${queue} x`);
-    }
+  for (const [queue, creator] of [["clone", "a"], ["cron", "."]]) {
+    for (const folder of [creator, "a"]) sh(folder, `agentq queue create ${queue}`);
+    for (const folder of ["a", "."]) sh(folder, `agentq queue enqueue ${queue} x`);
     assert.equal(sh("a", `agentq queue size ${queue}`), "2");
   }
   assert.match(
@@ -90,7 +89,7 @@ test("cron must choose among projects whose queues have one name", () => {
   const sh = machine();
   for (const folder of ["a", "b"]) sh(folder, "agentq queue create q; agentq queue create t/sub");
   sh("b", "agentq queue create only");
-  for (const command of ["create q", "enqueue q x", "wait q", "metrics q", "rm t"]) {
+  for (const command of ["enqueue q x", "wait q", "metrics q", "size t"]) {
     assert.match(sh(".", `agentq queue ${command}`, 64), /several projects have a queue/);
   }
   assert.match(
@@ -101,9 +100,14 @@ test("cron must choose among projects whose queues have one name", () => {
   const flags = sh(".", "agentq queue size q", 64).match(/--backend 'store:.*?'/g);
   assert.deepEqual(flags.map((flag) => sh(".", `agentq queue size q ${flag}`)).sort(), ["0", "2"]);
 
-  // Version 0.20 gave cron a queue of its own, which may have its own workers.
-  sh(".", `agentq queue create only --backend "store:$W/.local/state/agentq/store"`);
-  assert.match(sh(".", "agentq queue enqueue only x 2>&1"), /uses the machine's queue/);
+  for (const verb of ["rm", "clear"]) {
+    assert.match(sh(".", `agentq queue ${verb} only`, 2), /no queue/);
+  }
+  // It may be meant for another project, or for a worker of its own.
+  assert.equal(sh(".", "agentq queue create only"), "created only");
+  const question = sh(".", "agentq queue enqueue only x", 64);
+  assert.match(question, /this machine and a project each have a queue/);
+  sh(".", `agentq queue enqueue only x ${/--backend 'store:.*?'/.exec(question)}`);
   assert.equal(sh("b", "agentq queue size only"), "0");
 });
 
@@ -131,10 +135,11 @@ test("a reverted job is sent back by its title, after the origin has moved", () 
   const sh = machine();
   sh("a", "agentq queue create q; agentq queue enqueue q --id a 'Add a header'");
   sh("a", "agentq run q --until-empty -- touch header; agentq revert --key a");
+  sh("a", "agentq queue enqueue q --id b --delay 999 Later");
   sh("a", `mv ../a.git ../new.git; git remote set-url origin "$W/new.git"`);
   sh("a", answer(sh("a", "agentq run q --status", 64), "The same"));
   assert.equal(sh("a", "agentq queue failed retry q header"), "a");
-  sh("a", "agentq run q --until-empty -- touch again");
+  sh("a", "agentq queue cancel q b; agentq run q --until-empty -- touch again");
   assert.equal(sh("new.git", "git ls-tree --name-only main"), "again");
 });
 
@@ -223,7 +228,7 @@ test("a retry takes words of one job's title, and no part of an id", () => {
   );
   const retry = (words, status = 0) => sh("a", `agentq queue failed retry q ${words}`, status);
   assert.match(retry("add", 64), /issue-12 "Add the Header", issue-13 "Add a footer"/);
-  for (const words of ["issue-1", "''", "issue-12 typo", "logo"]) {
+  for (const words of ["issue-1", "''", "issue-12 typo", "logo", "head"]) {
     assert.match(retry(words, 2), /no dead letter/);
   }
   assert.equal(sh("a", "agentq queue size q"), "0");

@@ -1,5 +1,6 @@
 /** What a list, a retry and `--status` make of a job whose landing or item has changed since. */
 import assert from "node:assert/strict";
+import { rmSync } from "node:fs";
 import { join } from "node:path";
 import { git, tempDir, write } from "../../helpers/git.ts";
 import { run, runJson } from "../harness/agent.ts";
@@ -61,6 +62,7 @@ scenario("a reopened issue needs a person each time, and a retry reaches its age
   assert.equal(await world.evening("[]"), "0");
   assert.equal(await world.evening(ISSUE), "1 needs-person");
   assert.equal(await world.evening(ISSUE), "1 needs-person");
+  assert.deepEqual((await world.retry("--all")).retried, []);
   await world.retry("issue-1");
   // The retry needs no list.
   assert.equal((await world.run())["issue-1"].outcome, "landed");
@@ -118,4 +120,28 @@ scenario("an agent can tell a blocked item and a failed one from one that is to 
 esac`);
   await world.evening("Ask\nFail\nLook\nLast\n");
   assert.equal(world.show("marks"), "[blocked]\n[failed]\n[yours]\n[to come]");
+});
+
+scenario(
+  "a landed box that is missing for a night stays landed, unlike one that is unticked",
+  async () => {
+    const world = await evenings("touch $id");
+    assert.equal(await world.evening("- [ ] One\n"), "0 landed");
+    assert.equal(await world.evening("- [ ] Two\n"), "0 landed");
+    assert.equal(await world.evening("- [ ] One\n- [x] Two\n"), "0 landed");
+    assert.equal(await world.evening("- [ ] Two\n"), "1 needs-person");
+  },
+);
+
+scenario("a job stays landed after its branch is merged and deleted", async () => {
+  const world = await evenings("touch work");
+  rmSync(join(world.origin.dir, "hooks", "pre-receive"));
+  git(world.origin.dir, "branch", "review", "main");
+  await world.enqueue("a");
+  await world.run(0, "--branch", "review");
+  git(world.origin.dir, "update-ref", "refs/heads/main", "review");
+  git(world.origin.dir, "branch", "-D", "review");
+  assert.deepEqual((await world.status()).map(({ state }) => state), ["landed"]);
+  const { json } = await run(world.ada, ["queue", "failed", "retry", "night", "a", "--json"]);
+  assert.equal(json.error.code, "job-landed");
 });

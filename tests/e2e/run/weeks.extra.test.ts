@@ -119,13 +119,11 @@ async function play(seed: number, story: string[]): Promise<void> {
       byGit(() => next);
       Object.assign(project, { branch: next, jobs: [] });
     },
-    /** A new heading makes new jobs, but those that were cancelled or reverted stay out. */
+    /** A new heading makes new jobs, but a reverted one stays out. */
     rename() {
       project.week++;
       for (const item of project.items) item.id = idOf(item);
-      for (const item of project.items) {
-        if (seed % 2 === 0 && linesOf(project, item).length > 0) item.out.clear();
-      }
+      if (seed % 2 === 0) ["cancelled", "reopened"].forEach(forget);
       project.jobs = [];
     },
     discard() {
