@@ -84,7 +84,7 @@ scenario("status shows the operating guide's stalled queue, and then its movemen
 });
 
 const HEALTHY = `\
-ok    runtime: agentq 0.20.0 (bun 1.4.5, linux x64)
+ok    runtime: agentq 0.21.0 (bun 1.4.5, linux x64)
 ok    shell: verify commands run with /usr/bin/sh
 ok    state: local state is stored in /home/ada/.local/state/agentq
 ok    hardlinks: hard links are supported
@@ -109,7 +109,7 @@ scenario("doctor prints only ok for a healthy project", async () => {
   const step = { directory: "", command: "agentq doctor", expected: HEALTHY.split("\n") };
   await replayAs(ada, [step], [
     ...standIns,
-    [/(?<=runtime: agentq )[\d.]+ \(bun [\d.]+, linux \w+\)/g, "0.20.0 (bun 1.4.5, linux x64)"],
+    [/(?<=runtime: agentq )[\d.]+ \(bun [\d.]+, linux \w+\)/g, "0.21.0 (bun 1.4.5, linux x64)"],
     [/(?<=run with )\S+\/sh$/gm, "/usr/bin/sh"],
   ]);
 });
