@@ -145,3 +145,11 @@ scenario("a job stays landed after its branch is merged and deleted", async () =
   const { json } = await run(world.ada, ["queue", "failed", "retry", "night", "a", "--json"]);
   assert.equal(json.error.code, "job-landed");
 });
+
+scenario("the summary does not count a reverted job that has left the list as landed", async () => {
+  const world = await evenings("touch $id");
+  await world.evening("One\n");
+  world.byGit((dir) => git(dir, "revert", "--no-edit", "HEAD"));
+  const line = `echo Two | agentq run night --from - -- ${world.program}`;
+  assert.match((await world.follow(line)).stdout, /1 of 2 jobs landed, 1 removed/);
+});
