@@ -87,3 +87,7 @@ export function pendingMessages(backend: string): [id: string, data: Buffer][] {
     ...backend === "v1" ? [] : [["bytes", Buffer.from([0, 255, 254, 10])]],
   ];
 }
+
+/** Resolves the conflict in `lib.js` of the fixtures with a landing base. */
+export const resolveMessage = (text: string): string =>
+  text.replace(/^<{7}[^]*?^>{7}.*/m, '  return "message limit advice";');

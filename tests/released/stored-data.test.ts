@@ -13,6 +13,7 @@ import {
   openIndex,
   readCheckpoint,
 } from "../../src/landing/clone/tasks/ledger/checkpoint.ts";
+import { CLAIM_MS } from "../../src/landing/queue/chain/claims.ts";
 import { binary, runJson } from "../e2e/harness/agent.ts";
 import { holds } from "../e2e/secrets/world.ts";
 import { commit, git } from "../helpers/git.ts";
@@ -22,7 +23,14 @@ import { startFake } from "../hosts/fake-host.ts";
 import { agentOf } from "../hosts/hosted-repository.ts";
 import { landLabelled, openLabelled } from "../hosts/labels.ts";
 import { startRedis } from "../queuefs/helpers/redis.ts";
-import { FILE_BACKENDS, HOOK_EVENT, installClaude, makePlace, pendingMessages } from "./place.ts";
+import {
+  FILE_BACKENDS,
+  HOOK_EVENT,
+  installClaude,
+  makePlace,
+  pendingMessages,
+  resolveMessage,
+} from "./place.ts";
 
 const fixture = (path: string) => join(import.meta.dirname, "fixtures", path);
 const LIMIT = { timeout: 120_000 };
@@ -634,6 +642,142 @@ since("0.20.0")("spending: what a killed run has spent counts against the next",
     /\$6\b/,
   );
   assert.ok(!existsSync(join(dir, "starts")));
+});
+
+since("0.21.0")(
+  "plan: dead letters keep their kinds, and a decision its cause",
+  async (version) => {
+    const { dir, json } = unpack(`${version}/plan`);
+    const [store] = readdirSync(join(dir, "state/stores"));
+    const backend = await openBackend(`store:${dir}/state/stores/${store}`, { repository: null });
+    try {
+      const letters = await backend.failed.list("night");
+      const letterOf = (name: string) => letters.find(({ id }) => id.startsWith(name));
+      const [docs, server, client] = ["docs", "server", "client"].map(letterOf);
+      const tip = git(join(dir, "origin.git"), "rev-parse", "main");
+      assert.deepEqual([docs.kind, docs.commit], ["not-needed", tip]);
+      assert.deepEqual([server.kind, client.kind, client.parent], [
+        "blocked",
+        "follows",
+        server.id,
+      ]);
+      for (const { reason } of letters) assert.doesNotMatch(reason, /agentq:kind/);
+    } finally {
+      await backend.close();
+    }
+    assert.equal(json(["status", "1"], { cwd: "clone" }).ended.cause, "setAside");
+  },
+);
+
+since("0.21.0")("returned: both items are held, and so is one that returns later", (version) => {
+  const { dir, run, json } = unpackNight(`${version}/returned`);
+  const clone = { cwd: "clone" };
+
+  const before = byTitle(json(["run", "night", "--status"], clone).jobs, (job) => job);
+  assert.deepEqual([before.Header.state, before.Logo.state], ["needs-person", "removed"]);
+  assert.deepEqual(before.Page.marks, [{ kind: "left-out", items: [".env"] }]);
+
+  writeFileSync(join(dir, "plan.md"), "- [ ] Page\n- [ ] Header\n- [ ] Footer\n- [ ] Logo\n");
+  const { jobs } = JSON.parse(String(run([...RUN_PLAN, ...AGENT], { ...clone, status: 1 })));
+  assert.deepEqual(byTitle(jobs, ({ state }) => state), {
+    Page: "landed",
+    Header: "needs-person",
+    Footer: "needs-person",
+    Logo: "removed",
+  });
+  assert.ok(!existsSync(join(dir, "starts")));
+});
+
+since("0.21.0")("renamed: the moved job gets its patch, and another URL is noticed", (version) => {
+  const { dir, run, json } = unpackNight(`${version}/renamed`);
+  const clone = { cwd: "clone" };
+  const useUrl = (url: string) => git(join(dir, "clone"), "remote", "set-url", "origin", url);
+  const retry = ["queue", "failed", "retry", "night", "server"];
+
+  useUrl("/mnt/other.git");
+  assert.match(
+    String(run(retry, { ...clone, status: 64, from: "stderr" })),
+    /\/mnt\/\w+\.git.*\/mnt\/other\.git/,
+  );
+  useUrl("/mnt/renamed.git");
+  assert.equal(json(["run", "night", "--status"], clone).jobs[0].blocked, "Which port?");
+  run(retry, clone);
+  run(["run", "night", "--until-empty", "--", "git", "apply", ".agentq-earlier.patch"], clone);
+  assert.equal(git(join(dir, "renamed.git"), "show", "main:server.txt"), "server");
+});
+
+/** What the functions in the branch's `lib.js` return. */
+const resultsOfLibrary = (dir: string): string[] =>
+  git(join(dir, "origin.git"), "show", "main:lib.js").match(/(?<=return ").*(?=")/g);
+
+for (const name of ["landing-base", "resolution"]) {
+  since("0.21.0")(`${name}: the repair lands, and keeps what was merged by name`, (version) => {
+    const { dir, json } = unpack(`${version}/${name}`);
+    const [library, clone] = [join(dir, "clone/lib.js"), { cwd: "clone" }];
+    if (name === "landing-base") {
+      writeFileSync(library, resolveMessage(readFileSync(library, "utf8")));
+      json(["submit", "--no-wait"], clone);
+    }
+
+    assert.equal(json(["wait", "3"], clone).outcome, "landed");
+    assert.deepEqual(resultsOfLibrary(dir), ["message limit advice", "first", "apple", "zebra"]);
+  });
+}
+
+since("0.21.0")("stale base: the resolution lands without the cancelled work", (version) => {
+  const { dir, json } = unpack(`${version}/stale-base`);
+  const origin = join(dir, "origin.git");
+
+  json(["wait"], { cwd: "clone" });
+  assert.deepEqual(resultsOfLibrary(dir), ["message limit advice"]);
+  assert.deepEqual(filesOfMain(origin), ["a.txt", "agentq.json", "lib.js"]);
+  assert.equal(git(origin, "show", "main:a.txt"), "two");
+});
+
+/** Claims expire, so they are repeated with an end in the future. */
+function renewClaims(origin: string): void {
+  const ref = "refs/weave/main/spec/repairs";
+  const entry = git(origin, "log", "-1", "--format=%B", ref)
+    .replace(/"until":\d+/g, `"until":${Date.now() + CLAIM_MS}`);
+  const renewed = git(origin, "commit-tree", "-p", ref, "-m", entry, `${ref}^{tree}`);
+  git(origin, "update-ref", ref, renewed);
+}
+
+since("0.21.0")("taken over: only the new holder's repair lands", (version) => {
+  const { dir, json } = unpack(`${version}/taken-over`);
+  renewClaims(join(dir, "origin.git"));
+
+  const { error } = json(["submit", "-m", "Repair"], { cwd: "clone", status: 1 });
+  assert.equal(error.code, "task-taken");
+  writeFileSync(join(dir, "ben/a.txt"), "by Ben\n");
+  assert.equal(json(["submit", "-m", "Repair"], { cwd: "ben" }).number, 0);
+  assert.equal(git(join(dir, "origin.git"), "show", "main:a.txt"), "by Ben");
+});
+
+since("0.21.0")(
+  "notes: only the other overlap is told, and the stopped check is kept",
+  (version) => {
+    const { run } = unpack(`${version}/worktree-notes`);
+
+    const notice = String(run(["hook"], { input: HOOK_EVENT }));
+    assert.match(notice, /task 1\b.*b\.txt/);
+    assert.doesNotMatch(notice, /task 0/);
+    const hint = String(run(["wait", "--json"], { cwd: "clone", status: 1 }));
+    assert.match(hint, /--verify-cmd 'test -f b\.txt'/);
+    assert.match(hint, /--key job\b/);
+  },
+);
+
+since("0.21.0")("unremovable: status names the folder and its size", (version) => {
+  const { dir, json } = unpack(`${version}/unremovable`);
+  git(dir, "init", "-q", "--bare", "-b", "main", "origin.git");
+  git(dir, "init", "-q", "-b", "main", "clone");
+  commit(join(dir, "clone"), "First", { "a.txt": "a\n" });
+  git(join(dir, "clone"), "push", "-q", "../origin.git", "main");
+  const [name] = readdirSync(join(dir, "tmp"));
+
+  const { folders } = json(["status", "--remote", "/mnt/origin.git"]).unremovable;
+  assert.deepEqual(folders, [{ path: `/mnt/tmp/${name}`, bytes: 4096 }]);
 });
 
 since("0.18.0")("alert: the hook names the task that was not queued again, once", (version) => {
