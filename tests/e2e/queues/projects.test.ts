@@ -100,9 +100,12 @@ test("cron must choose among projects whose queues have one name", () => {
   const flags = sh(".", "agentq queue size q", 64).match(/--backend 'store:.*?'/g);
   assert.deepEqual(flags.map((flag) => sh(".", `agentq queue size q ${flag}`)).sort(), ["0", "2"]);
 
-  for (const verb of ["rm", "clear"]) {
-    assert.match(sh(".", `agentq queue ${verb} only`, 2), /no queue/);
+  sh("b", "agentq queue create spent");
+  for (const verb of ["clear", "rm"]) {
+    const hint = /in its clone, or add (.*)\./.exec(sh(".", `agentq queue ${verb} spent`, 2))[1];
+    sh(".", `agentq queue ${verb} spent ${hint}`);
   }
+  assert.doesNotMatch(sh("b", "agentq queue ls"), /spent/);
   // It may be meant for another project, or for a worker of its own.
   assert.equal(sh(".", "agentq queue create only"), "created only");
   const question = sh(".", "agentq queue enqueue only x", 64);
