@@ -6,6 +6,7 @@ const ALTERNATIVES = [
   /To abandon .*/g,
   /To give .*/g,
   /Only if (?:the user|those changes|task \d+ is the fix) .*/g,
+  /Only if task \d+, which has landed under the same title, .*/g,
   /Only if the branches will never be merged again, .*/g,
   /To go back without .*/g,
   /otherwise restore the branch .*/g,
