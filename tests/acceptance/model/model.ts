@@ -40,6 +40,11 @@ export const difference = (before: readonly string[], after: readonly string[]):
 const areEqual = (a: readonly string[], b: readonly string[]): boolean =>
   a.toSorted().join() === b.toSorted().join();
 
+/** Whether the later changes take back all that the earlier ones did, as when a new file is deleted again. */
+export const cancelOut = (changes: readonly Change[]): boolean =>
+  changes.length > 0 &&
+  areEqual(changes.flatMap(({ added }) => added), changes.flatMap(({ removed }) => removed));
+
 export const unlanded = ({ queued, drafts }: Work): Change[] => [...queued.flat(), ...drafts];
 
 export class Model {

@@ -9,6 +9,7 @@ import { AGAIN, answersIn, answerToGate, BY_HAND, commandAfter, hintsIn } from "
 import {
   apply,
   assertLines,
+  cancelOut,
   type Change,
   difference,
   Model,
@@ -230,6 +231,14 @@ export class Team {
       return [submit];
     }
     if (agent.isRepairing && status === 0 && isLanding(command)) return [];
+    if (/there is no change to submit/.test(text) && cancelOut(agent.drafts)) {
+      agent.drafts = [];
+      return [];
+    }
+    if (/this repair undoes all of/.test(text) && cancelOut(agent.queued.at(-1) ?? [])) {
+      agent.queued.pop();
+      return [commandAfter("To give it up", text)];
+    }
     const revive = goal.insists && commandAfter("Only if the user asks you to land it again", text);
     if (revive) return [revive];
     const asNewTask = commandAfter("If it is a new task", text);
