@@ -51,7 +51,7 @@ export class Model {
   /** Only urgent tickets may land. */
   isPaused = false;
 
-  constructor(public branch: string[], readonly works: readonly Work[]) {}
+  constructor(public branch: string[], public works: readonly Work[]) {}
 
   /** The files that an agent wants. */
   intendedBy(work: Work): string[] {

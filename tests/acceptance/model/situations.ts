@@ -26,7 +26,7 @@ async function startBoth(turn: Turn): Promise<Turn> {
 
 /** Runs `body` with another agent, in a worktree on a new branch that begins at the first one's HEAD. */
 async function inWorktree(
-  { team: { world }, agent: { clone }, id }: Turn,
+  { team: { model, world }, agent: { clone }, id }: Turn,
   body: (helper: Agent) => Promise<void>,
 ): Promise<void> {
   const dir = join(clone.dir, "..", `topic${id}`);
@@ -34,7 +34,11 @@ async function inWorktree(
   const { afterCommand } = world;
   // Nothing that happens there may cost the first worktree a line.
   world.afterCommand = () => afterCommand(clone);
-  await body({ clone: Object.create(clone, { dir: { value: dir } }), queued: [], drafts: [] });
+  const helper = { clone: Object.create(clone, { dir: { value: dir } }), queued: [], drafts: [] };
+  const { works } = model;
+  model.works = [...works, helper];
+  await body(helper);
+  model.works = works;
   world.afterCommand = afterCommand;
 }
 
