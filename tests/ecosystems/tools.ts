@@ -27,15 +27,16 @@ export function fromNpm(spec: string): string {
   return programs;
 }
 
-/** Installing needs root. */
+/** Installing needs root. apt refuses a second caller, so the test files take turns. */
 export function fromDebian(...names: string[]): void {
   const missing = names.filter((name) =>
     ["", ":amd64", ":arm64"].every((arch) => !existsSync(`/var/lib/dpkg/info/${name}${arch}.list`))
   );
   if (missing.length === 0) return;
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" };
-  execFileSync("apt-get", ["update"], { ...quiet, env });
-  execFileSync("apt-get", ["install", "-y", "--no-install-recommends", ...missing], {
+  const script = 'apt-get update && apt-get install -y --no-install-recommends "$@"';
+  mkdirSync(CACHE, { recursive: true });
+  execFileSync("flock", [join(CACHE, "apt.lock"), "sh", "-c", script, "sh", ...missing], {
     ...quiet,
     env,
   });
