@@ -234,7 +234,9 @@ scenario("a task is named by its key or its number, and cancelled with a reason"
     assert.equal((await call("submit", { message: "Two", after: 0 })).number, 2);
 
     await call("cancel", { ticket: 0, reason: "Obsolete" });
-    const { repo: _, ...task } = await call("status", { key: "job" });
+    // A listing has no feedback.
+    const { repo: _, feedback, ...task } = await call("status", { key: "job" });
+    assert.match(feedback, /a:bad/);
     assert.deepEqual([task.number, task.state, task.ended.reason], [0, "cancelled", "Obsolete"]);
     const { tasks } = await call("status", { since: "1h" });
     assert.deepEqual(tasks.map(({ number }) => number), [2, 0]);
