@@ -76,6 +76,7 @@ export function withRunner(workspace, machine: string, clock: Clock): Workspace 
     list: () => [...runs.values()].map(({ run }) => run),
     hasFreeSlot: () => running().length === 0,
     hasPassed: () => false,
+    hasForgottenVerdict: () => false,
     isSubmittedHere: async () => false,
     isSubmittedOnSite: async () => false,
     skippedOf: async () => [],

@@ -227,6 +227,25 @@ test("finished records are bounded in number and age, and damaged ones count as 
   assert.equal(runner.list().length, MAX_RECORDS);
 });
 
+test("a forgotten verdict is known to the neighbours, and only for some minutes", async () => {
+  const { machine, base, candidate } = project();
+  const { runner, request, run } = await openRunner(machine);
+  const { runner: neighbour } = await openRunner(machine);
+  const wanted = await request(base, [candidate()], ":");
+  const { id, subject: { last } } = await run(wanted);
+  assert.equal(neighbour.hasForgottenVerdict(last), false);
+  await runner.forget(id);
+  await run(wanted);
+  assert.equal(neighbour.hasForgottenVerdict(last), true);
+  assert.equal(neighbour.hasForgottenVerdict(last + 1), false);
+
+  const queues = join(machine.state, "runs/queues");
+  const earlier = new Date(Date.now() - 6 * 60_000);
+  fs.utimesSync(join(queues, fs.readdirSync(queues)[0], `${last}.forgotten`), earlier, earlier);
+  await run(wanted);
+  assert.equal(neighbour.hasForgottenVerdict(last), false);
+});
+
 test("retries repeat a failed run on a clean tree, and report it as flaky", async () => {
   const { machine, base, candidate, marks } = project();
   const { request, run } = await openRunner({ ...machine, detach: true });

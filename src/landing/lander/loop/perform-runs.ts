@@ -21,8 +21,13 @@ export async function start(
   signal: AbortSignal,
   ahead: Pick<RunRequest, "headStart" | "isQueued"> = {},
 ): Promise<Next> {
-  const { local, assembler } = await openTools(session);
+  const { local, assembler, workspace: { runner } } = await openTools(session);
   if (local.hasChanged()) return "read";
+  // The refs were read before the runs. Since then, a neighbour may have recorded the result and forgotten the run.
+  if (runner.hasForgottenVerdict(subject.last) && !session.rereadFor.has(subject.last)) {
+    session.rereadFor.add(subject.last);
+    return "read";
+  }
   session.options.onProgress?.(describeRun({ ...subject, fresh }), shownRun({ ...subject, fresh }));
   const [tree, tickets] = [
     await assembler.treeOf(subject.commit, signal),
