@@ -55,7 +55,7 @@ export const SUITES: Readonly<Record<string, Suite>> = {
 
   // These find faults that the other files of the fixed set miss.
   "landing/lander/train/simulation.extra.": "fixed",
-  "released/stored-data.": "fixed",
+  "released/stored-data/": "fixed",
 
   // With the stored data, these pin what a script can rely on.
   "released/meanings.": "fixed",
