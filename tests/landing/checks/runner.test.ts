@@ -241,9 +241,11 @@ test("a forgotten verdict is known to the neighbours, and only for some minutes"
 
   const queues = join(machine.state, "runs/queues");
   const earlier = new Date(Date.now() - 6 * 60_000);
-  fs.utimesSync(join(queues, fs.readdirSync(queues)[0], `${last}.forgotten`), earlier, earlier);
-  await run(wanted);
+  const mark = join(queues, fs.readdirSync(queues)[0], `${last}.forgotten`);
+  fs.utimesSync(mark, earlier, earlier);
   assert.equal(neighbour.hasForgottenVerdict(last), false);
+  await run(wanted);
+  assert.ok(!fs.existsSync(mark));
 });
 
 test("retries repeat a failed run on a clean tree, and report it as flaky", async () => {
